@@ -6,8 +6,8 @@ import { azure } from './azure/platform.js';
 import { google } from './google/platform.js';
 import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
+import { eraseRecords } from './machine-registry.js';
 import { machines } from './machines/platform.js';
-import { eraseRecords } from './pins.js';
 import type { Account, Images, Platform, Site } from './platform.js';
 import type { PlatformType } from './resources/index.js';
 

@@ -19,7 +19,7 @@ import {
 } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
 import { type Faults, type Hosting, type ListedMachine, noMachine, type PlatformClient } from '../client.js';
-import type { Pin, Pins } from '../pins.js';
+import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
 import { listens, Sightings } from './reachability.js';
@@ -42,7 +42,7 @@ export class HostsClient implements PlatformClient {
   readonly start = null;
   readonly hosting: Hosting;
   readonly faults: Faults;
-  readonly #pins: Pins;
+  readonly #registry: MachineRegistry;
   readonly #servers: Servers;
   readonly #tunnels: Tunnels;
   readonly #refusals = new Map<string, Problem>();
@@ -54,7 +54,7 @@ export class HostsClient implements PlatformClient {
     { services }: HostsSite,
   ) {
     this.#servers = new Servers(owner);
-    this.#pins = this.#servers.pins;
+    this.#registry = this.#servers.registry;
     this.#tunnels = new Tunnels(this.#servers);
     this.dialEngine = services ? (address) => this.#dial(listenerOf(address, 'api')) : null;
     const start = async (id: string, signal?: AbortSignal) => {
@@ -79,20 +79,20 @@ export class HostsClient implements PlatformClient {
   }
 
   async machines(): Promise<readonly ListedMachine[]> {
-    return (await this.#pins.all()).filter(({ released }) => !released).map(listed);
+    return (await this.#registry.all()).filter(({ released }) => !released).map(listed);
   }
 
   async machine(id: string): Promise<ListedMachine | null> {
-    const pin = await this.#pins.get(id);
-    return pin && !pin.released ? listed(pin) : null;
+    const machine = await this.#registry.get(id);
+    return machine && !machine.released ? listed(machine) : null;
   }
 
   async state(id: string): Promise<MachineState> {
-    const pin = await this.#pins.get(id);
-    if (pin === undefined) return 'unknown';
+    const machine = await this.#registry.get(id);
+    if (machine === undefined) return 'unknown';
     // Whatever answers on its address is another machine.
-    if (pin.phase !== 'started') return pin.phase === 'waiting' ? 'stopped' : 'gone';
-    return await this.#sightings.of(id, () => this.#poll(pin));
+    if (machine.phase !== 'started') return machine.phase === 'waiting' ? 'stopped' : 'gone';
+    return await this.#sightings.of(id, () => this.#poll(machine));
   }
 
   refusal(id: string): Problem | undefined {
@@ -100,48 +100,50 @@ export class HostsClient implements PlatformClient {
   }
 
   async channel(id: string): Promise<AgentChannel> {
-    const pin = await this.#known(id);
-    if (hasPortBlock(pin.address)) return tunnelChannel(() => this.#tunnels.to(pin), this.#socketOf(pin));
-    const { address: host, host_key: hostKey } = pin;
+    const machine = await this.#known(id);
+    if (hasPortBlock(machine.address)) return tunnelChannel(() => this.#tunnels.to(machine), this.#socketOf(machine));
+    const { address: host, host_key: hostKey } = machine;
     const target = { host, user: MACHINE_USERS.operator, privateKey: await this.owner.sshKey(), hostKey };
     return this.#pool.channel(target, AGENT_SOCKET);
   }
 
   /** A container's host key is known already: it was read on its host, before the first boot. */
   async meet(id: string, signal?: AbortSignal): Promise<void> {
-    const pin = await this.#known(id);
+    const machine = await this.#known(id);
     let asked = Date.now();
     const hasFailed = async () => {
       if (Date.now() - asked < FAILED_MS) return false;
       asked = Date.now();
-      return (await this.#servers.node(pin, (node) => node.state(), { signal }).catch(() => 'running')) !== 'running';
+      return (
+        (await this.#servers.node(machine, (node) => node.state(), { signal }).catch(() => 'running')) !== 'running'
+      );
     };
     const waiting = { deadlineMs: AGENT_MS, intervalMs: POLL_MS, signal };
     const reason = await silenceOf(await this.channel(id), waiting, hasFailed);
     if (reason === null) return;
-    const written = await this.#servers.node(pin, (node) => node.journal(LOG_LINES), { signal }).catch(reasonOf);
+    const written = await this.#servers.node(machine, (node) => node.journal(LOG_LINES), { signal }).catch(reasonOf);
     throw new QuorateError(
       'QRT-MACHINE-START',
-      `the agent of ${id} in ${pin.instance} does not answer: ${reason}. End of its journal:\n${written}`,
-      hasPortBlock(pin.address)
+      `the agent of ${id} in ${machine.instance} does not answer: ${reason}. End of its journal:\n${written}`,
+      hasPortBlock(machine.address)
         ? `Correct what the journal reports, and deploy again. \`quorate doctor ${this.owner.name}\` checks the server.`
         : "If it has booted: this host has to be in `operators` and must not be the host itself, and the host's network has to allow additional MAC addresses. Then deploy again.",
     );
   }
 
   async logs(id: string, lines: number, signal?: AbortSignal) {
-    const pin = await this.#known(id);
+    const machine = await this.#known(id);
     const read = (node: HostedNode) => Promise.all([node.journal(lines), node.engineLog(lines)]);
-    const [journal, engine] = await this.#servers.node(pin, read, { signal });
+    const [journal, engine] = await this.#servers.node(machine, read, { signal });
     const logs = [
-      { source: hasPortBlock(pin.address) ? 'agent' : 'console', text: endOfLog(journal, lines) },
+      { source: hasPortBlock(machine.address) ? 'agent' : 'console', text: endOfLog(journal, lines) },
       { source: 'engine', text: endOfLog(engine, lines) },
     ] as const;
     return logs.filter(({ text }) => text !== '');
   }
 
   async claim(id: string): Promise<void> {
-    await this.#pins.change(id, { claimed: true, phase: 'started' });
+    await this.#registry.change(id, { claimed: true, phase: 'started' });
   }
 
   async abandon(): Promise<void> {
@@ -149,29 +151,29 @@ export class HostsClient implements PlatformClient {
   }
 
   async release(id: string): Promise<void> {
-    await this.#pins.change(id, { released: true });
+    await this.#registry.change(id, { released: true });
   }
 
   async disown(id: string): Promise<void> {
-    await this.#pins.change(id, { claimed: false });
+    await this.#registry.change(id, { claimed: false });
   }
 
   async mark(id: string, identity: string): Promise<void> {
-    const pin = await this.#known(id);
-    if (pin.identity === identity) return;
-    await this.#servers.node(pin, (node) => node.mark(identity));
-    await this.#pins.change(id, { identity });
+    const machine = await this.#known(id);
+    if (machine.identity === identity) return;
+    await this.#servers.node(machine, (node) => node.mark(identity));
+    await this.#registry.change(id, { identity });
   }
 
   async unrecorded(): Promise<readonly string[]> {
     const { name } = this.owner;
-    const pins = await this.#pins.all();
-    const hosts = new Map(pins.flatMap(({ host, released }) => (host && !released ? [[host.address, host]] : [])));
+    const registry = await this.#registry.all();
+    const hosts = new Map(registry.flatMap(({ host, released }) => (host && !released ? [[host.address, host]] : [])));
     const listed = [...hosts.values()].map((host) =>
       this.#servers.logIn(host, nodesOnHost, { signal: AbortSignal.timeout(ANSWER_MS) }).catch(() => []),
     );
     const own = (await Promise.all(listed)).flat().filter(({ environment }) => environment === name);
-    return own.map(({ id }) => id).filter((id) => pins.every((pin) => pin.id !== id));
+    return own.map(({ id }) => id).filter((id) => registry.every((machine) => machine.id !== id));
   }
 
   /** A machine that Terraform's state has stays listed, as gone, until Terraform releases it. */
@@ -196,46 +198,48 @@ export class HostsClient implements PlatformClient {
     return await entryAsBalancer(this.owner.store, await this.targets());
   }
 
-  async #known(id: string): Promise<Pin> {
-    const pin = await this.#pins.get(id);
-    if (pin === undefined) throw noMachine(this.owner.name, id);
-    return pin;
+  async #known(id: string): Promise<EnrolledMachine> {
+    const machine = await this.#registry.get(id);
+    if (machine === undefined) throw noMachine(this.owner.name, id);
+    return machine;
   }
 
   async #change(id: string, work: (node: HostedNode) => Promise<void>, signal?: AbortSignal): Promise<void> {
-    const pin = await this.#known(id);
-    await this.#servers.node(pin, work, { signal, patient: true });
+    const machine = await this.#known(id);
+    await this.#servers.node(machine, work, { signal, patient: true });
     this.#sightings.forget(id);
-    this.#tunnels.forgive(pin);
+    this.#tunnels.forgive(machine);
   }
 
   /** Its state, and whether that is all that silence allows to say. */
-  async #poll(pin: Pin): Promise<readonly [MachineState, silent: boolean]> {
-    this.#refusals.delete(pin.id);
+  async #poll(machine: EnrolledMachine): Promise<readonly [MachineState, silent: boolean]> {
+    this.#refusals.delete(machine.id);
     const failed = (error: unknown) => {
       if (hasCode(error, 'QRT-HOST-DISK') || (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')) {
-        this.#refusals.set(pin.id, { code: error.code, message: error.message, fix: error.fix });
+        this.#refusals.set(machine.id, { code: error.code, message: error.message, fix: error.fix });
       }
       return null;
     };
-    const answers = hasPortBlock(pin.address) ? await this.#answers(pin).catch(failed) : await listens(pin.address);
+    const answers = hasPortBlock(machine.address)
+      ? await this.#answers(machine).catch(failed)
+      : await listens(machine.address);
     if (answers) return ['running', false];
     // Plans and monitors may have a route to the nodes, and no login.
-    if (answers === null && (await healthAt(pin.address, DIRECT_MS, pin.id))) {
-      if (!this.#refusals.has(pin.id)) this.#refusals.set(pin.id, onlySshFails(pin));
+    if (answers === null && (await healthAt(machine.address, DIRECT_MS, machine.id))) {
+      if (!this.#refusals.has(machine.id)) this.#refusals.set(machine.id, onlySshFails(machine));
       return ['running', true];
     }
     // A silent host proves nothing (law 9), but the operator's word does.
-    if ((await new OpStateStore(this.owner.store).read()).declaredLost.includes(pin.id)) return ['stopped', true];
-    const state = answers === null ? null : await this.#servers.node(pin, (node) => node.state()).catch(failed);
+    if ((await new OpStateStore(this.owner.store).read()).declaredLost.includes(machine.id)) return ['stopped', true];
+    const state = answers === null ? null : await this.#servers.node(machine, (node) => node.state()).catch(failed);
     return [state ?? 'unknown', state === null];
   }
 
   /** Whether its agent's socket accepts a connection. @throws QuorateError of the login */
-  async #answers(pin: Pin): Promise<boolean> {
+  async #answers(machine: EnrolledMachine): Promise<boolean> {
     try {
-      const tunnel = await this.#tunnels.to(pin);
-      (await tunnel.connect(this.#socketOf(pin), AbortSignal.timeout(ANSWER_MS))).destroy();
+      const tunnel = await this.#tunnels.to(machine);
+      (await tunnel.connect(this.#socketOf(machine), AbortSignal.timeout(ANSWER_MS))).destroy();
       return true;
     } catch (error) {
       if (isAbsent(error)) throw error;
@@ -243,30 +247,30 @@ export class HostsClient implements PlatformClient {
     }
   }
 
-  #socketOf({ id }: Pin): string {
+  #socketOf({ id }: EnrolledMachine): string {
     return `${servicesLayout(`${this.owner.name}-${id}`).run}${AGENT_SOCKET}`;
   }
 
   /** Connects to a port of a server through its tunnel, or directly if there is no login to it. */
   async #dial({ host, port }: { readonly host: string; readonly port: number }): Promise<Duplex> {
-    const pin = (await this.#servers.nodes()).find(({ address }) => ipOf(address) === host);
-    const tunnel = pin && (await this.#tunnels.to(pin).catch(() => undefined));
+    const machine = (await this.#servers.nodes()).find(({ address }) => ipOf(address) === host);
+    const tunnel = machine && (await this.#tunnels.to(machine).catch(() => undefined));
     return await (tunnel?.connect({ host, port }, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
   }
 }
 
-function listed({ id, slot, zone, image, address, claimed, instance, host, phase }: Pin): ListedMachine {
+function listed({ id, slot, zone, image, address, claimed, instance, host, phase }: EnrolledMachine): ListedMachine {
   const about = { id, slot, zone, image, address, claimed };
   const waits = phase === 'waiting';
   // One that waits has no data yet, and asking it for snapshots would reach the machine that has its address.
   return { ...about, role: 'member', ownDisk: !waits, host: host?.address ?? instance, waits };
 }
 
-function onlySshFails(pin: Pin): Problem {
-  const { host } = listed(pin);
+function onlySshFails(machine: EnrolledMachine): Problem {
+  const { host } = listed(machine);
   return {
     code: 'QRT-HOST-UNREACHABLE',
-    message: `${pin.id} answers on ${ipOf(pin.address)}, but ssh does not reach its host ${host} from this workstation`,
+    message: `${machine.id} answers on ${ipOf(machine.address)}, but ssh does not reach its host ${host} from this workstation`,
     fix: `Try \`ssh ${host}\`. Every operator needs the stack's SSH aliases and jump hosts in ~/.ssh/config.`,
   };
 }

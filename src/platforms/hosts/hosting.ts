@@ -3,7 +3,7 @@ import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHo
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
-import { hasRecordOf, type Pin } from '../pins.js';
+import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
@@ -11,7 +11,7 @@ import { isAbsent, type Servers } from './servers.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
 export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['start']): Hosting {
-  const { environment, pins } = servers;
+  const { environment, registry } = servers;
   const lost = async () => (await new OpStateStore(owner.store).read()).declaredLost;
 
   async function start(id: string, signal?: AbortSignal): Promise<void> {
@@ -20,30 +20,30 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
   }
 
   /** @throws QuorateError `QRT-HOST-DISK`, unless the operator has declared the node lost */
-  async function assertMounted(shell: HostShell, node: Pick<Pin, 'id' | 'address'>): Promise<void> {
+  async function assertMounted(shell: HostShell, node: Pick<EnrolledMachine, 'id' | 'address'>): Promise<void> {
     if (!(await lost()).includes(node.id)) await servers.nodeIn(shell, node).state();
   }
 
-  async function wipeIn(shell: HostShell, node: Pick<Pin, 'id' | 'address'>): Promise<void> {
+  async function wipeIn(shell: HostShell, node: Pick<EnrolledMachine, 'id' | 'address'>): Promise<void> {
     await assertMounted(shell, node);
     await servers.nodeIn(shell, node).wipe();
-    await pins.change(node.id, { phase: 'wiped' });
+    await registry.change(node.id, { phase: 'wiped' });
   }
 
   /** Machines that left the cluster while their host did not answer. */
-  const leftBehind = async () => (await pins.all()).filter(({ released, phase }) => released && phase !== 'wiped');
+  const leftBehind = async () => (await registry.all()).filter(({ released, phase }) => released && phase !== 'wiped');
 
   async function make(shell: HostShell, request: HostedRequest): Promise<string> {
     const { host, slot, zone, image, address, waits, progress } = request;
     await assertNoOtherNodes(shell, owner, request.addresses ?? { nodes: [address], virtual: undefined });
-    const isHere = (pin: Pin) =>
-      [pin.instance, pin.host?.address].includes(host.address) ||
-      (hasPortBlock(address) && ipOf(pin.address) === ipOf(address));
+    const isHere = (machine: EnrolledMachine) =>
+      [machine.instance, machine.host?.address].includes(host.address) ||
+      (hasPortBlock(address) && ipOf(machine.address) === ipOf(address));
     // Mounting the disk would hide a node that was created without it.
-    for (const pin of (await servers.nodes()).filter(isHere)) await assertMounted(shell, pin);
-    for (const pin of (await leftBehind()).filter(isHere)) {
-      await wipeIn(shell, pin);
-      progress(`machine ${pin.id} was left on ${host.address} with old data, and is wiped`);
+    for (const machine of (await servers.nodes()).filter(isHere)) await assertMounted(shell, machine);
+    for (const machine of (await leftBehind()).filter(isHere)) {
+      await wipeIn(shell, machine);
+      progress(`machine ${machine.id} was left on ${host.address} with old data, and is wiped`);
     }
     const id = newMachineId({ role: 'member', slot });
     const told = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
@@ -53,14 +53,14 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);
     const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
     const phase = waits ? 'waiting' : 'started';
-    await pins.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
+    await registry.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
       if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost());
       await prepared.complete();
       if (!waits) await start(id, request.signal);
       return id;
     } catch (error) {
-      await pins.change(id, { released: true });
+      await registry.change(id, { released: true });
       await wipeIn(shell, about).catch(() => undefined);
       throw error;
     }
@@ -69,10 +69,10 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
   /** Terraform destroys the machines of all slots at once, and each of them tidies up. */
   const wiping = new Map<string, Promise<void>>();
 
-  async function wipe(pin: Pin, signal?: AbortSignal): Promise<void> {
-    const { id, host, phase } = pin;
+  async function wipe(machine: EnrolledMachine, signal?: AbortSignal): Promise<void> {
+    const { id, host, phase } = machine;
     if (host === undefined || phase === 'wiped') return;
-    const begin = () => servers.shell(pin, (shell) => wipeIn(shell, pin), { signal, patient: true });
+    const begin = () => servers.shell(machine, (shell) => wipeIn(shell, machine), { signal, patient: true });
     const work = wiping.get(id) ?? begin().finally(() => wiping.delete(id));
     wiping.set(id, work);
     await work;
@@ -90,22 +90,22 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       (await servers.logIn(host, nodesOnHost, { signal, patient: true })).some((node) => node.id === id),
     lacksMembers: async (id) => {
       const nodes = await servers.nodes();
-      return nodes.some((pin) => pin.id === id && lacksMembers(pin, nodes));
+      return nodes.some((machine) => machine.id === id && lacksMembers(machine, nodes));
     },
-    logIn: async (id, host) => await pins.change(id, { host }),
+    logIn: async (id, host) => await registry.change(id, { host }),
     wipe: async (id) => {
-      const pin = await pins.get(id);
-      if (pin) await wipe(pin);
+      const machine = await registry.get(id);
+      if (machine) await wipe(machine);
     },
     tidy: async (signal) => {
-      const tried = (await leftBehind()).map(async (pin) => {
+      const tried = (await leftBehind()).map(async (machine) => {
         try {
-          await wipe(pin, signal);
+          await wipe(machine, signal);
           return [];
         } catch (error) {
           // Of a host that answers, any other error is one that the next deploy may get over.
           if (!isAbsent(error) && !hasCode(error, 'QRT-HOST-DISK')) throw error;
-          return [{ id: pin.id, reason: error.message }];
+          return [{ id: machine.id, reason: error.message }];
         }
       });
       const left = (await Promise.all(tried)).flat();

@@ -2,16 +2,16 @@
 import { firewallFix, type HostShell, ServicesNode, unreachedFrom } from '../../drivers/index.js';
 import { inTurn } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
-import type { Pin } from '../pins.js';
+import type { EnrolledMachine } from '../machine-registry.js';
 import { isAbsent, type Servers } from './servers.js';
 
 /** The IP addresses of the servers of these nodes. */
-function ipsOf(nodes: readonly Pin[]): string[] {
+function ipsOf(nodes: readonly EnrolledMachine[]): string[] {
   return [...new Set(nodes.map(({ address }) => ipOf(address)))].sort();
 }
 
 /** Whether the node's packet filter shuts out a server of the cluster, because it was off when that one was added. */
-export function lacksMembers({ address, members = [] }: Pin, nodes: readonly Pin[]): boolean {
+export function lacksMembers({ address, members = [] }: EnrolledMachine, nodes: readonly EnrolledMachine[]): boolean {
   return hasPortBlock(address) && ipsOf(nodes).some((ip) => !members.includes(ip));
 }
 
@@ -24,14 +24,14 @@ export async function admitServers(servers: Servers, lost: readonly string[], si
   await inTurn(`members of ${servers.environment}`, async () => {
     const nodes = (await servers.nodes()).filter(({ address }) => hasPortBlock(address));
     const members = ipsOf(nodes);
-    const admit = async (pin: Pin) => {
-      const name = { environment: servers.environment, id: pin.id };
+    const admit = async (machine: EnrolledMachine) => {
+      const name = { environment: servers.environment, id: machine.id };
       const isThere = (shell: HostShell) => new ServicesNode(shell, name).admit(members).then(() => true);
-      if (await servers.shell(pin, isThere, { signal }).catch(unlessAbsent))
-        await servers.pins.change(pin.id, { members });
+      if (await servers.shell(machine, isThere, { signal }).catch(unlessAbsent))
+        await servers.registry.change(machine.id, { members });
     };
     await Promise.all(
-      nodes.filter((pin) => pin.members?.join() !== members.join() && !lost.includes(pin.id)).map(admit),
+      nodes.filter((machine) => machine.members?.join() !== members.join() && !lost.includes(machine.id)).map(admit),
     );
   });
 }
@@ -48,11 +48,11 @@ export async function assertConnected(
   lost: readonly string[],
 ): Promise<void> {
   const nodes = await servers.nodes();
-  const own = ipOf(nodes.find((pin) => pin.id === id)?.address ?? '');
-  const others = nodes.filter((pin) => pin.id !== id && !lost.includes(pin.id));
+  const own = ipOf(nodes.find((machine) => machine.id === id)?.address ?? '');
+  const others = nodes.filter((machine) => machine.id !== id && !lost.includes(machine.id));
   if (ipsOf(others).includes(own)) return;
-  const check = (pin: Pin) => async (other: HostShell) => {
-    const ip = ipOf(pin.address);
+  const check = (machine: EnrolledMachine) => async (other: HostShell) => {
+    const ip = ipOf(machine.address);
     const [out, back] = await Promise.all([unreachedFrom(shell, [ip]), unreachedFrom(other, [own])]);
     if (out.length + back.length === 0) return;
     const [from, to, closed] = out.length > 0 ? [own, ip, other] : [ip, own, shell];
@@ -66,8 +66,10 @@ export async function assertConnected(
       `${fix}\n\`quorate doctor ${servers.environment}\` prints the rules for all servers and for clients.`,
     );
   };
-  const onePerServer = new Map(others.map((pin) => [ipOf(pin.address), pin]));
-  await Promise.all([...onePerServer.values()].map((pin) => servers.shell(pin, check(pin)).catch(unlessAbsent)));
+  const onePerServer = new Map(others.map((machine) => [ipOf(machine.address), machine]));
+  await Promise.all(
+    [...onePerServer.values()].map((machine) => servers.shell(machine, check(machine)).catch(unlessAbsent)),
+  );
 }
 
 function unlessAbsent(error: unknown): undefined {

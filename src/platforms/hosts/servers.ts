@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
 import { type Host, hasPortBlock, QuorateError } from '../../schema/index.js';
 import { noMachine } from '../client.js';
-import { type Pin, Pins } from '../pins.js';
+import { type EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 
 /** How long a login may take. */
@@ -15,18 +15,18 @@ interface Way {
 /** The servers of an environment: the records of their nodes, and root's shell on each. */
 export class Servers {
   readonly environment: string;
-  readonly pins: Pins;
+  readonly registry: MachineRegistry;
   readonly #project: string;
 
   constructor({ name, store, paths }: ClientOwner) {
     this.environment = name;
-    this.pins = new Pins(store);
+    this.registry = new MachineRegistry(store);
     this.#project = dirname(paths.root);
   }
 
   /** The nodes that have an address, or wait for one. */
-  async nodes(): Promise<readonly Pin[]> {
-    return (await this.pins.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
+  async nodes(): Promise<readonly EnrolledMachine[]> {
+    return (await this.registry.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
   }
 
   /** On a terminal, logs in to the nodes' hosts now, so that `ssh` can ask for a passphrase before anything else runs. */
@@ -44,17 +44,17 @@ export class Servers {
   }
 
   /** Logs in to the host of a node. */
-  async shell<T>({ id, host }: Pin, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
+  async shell<T>({ id, host }: EnrolledMachine, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
     if (host === undefined) throw noMachine(this.environment, id);
     return await this.logIn(host, work, way);
   }
 
   /** Works on a node in its host. */
-  async node<T>(pin: Pin, work: (node: HostedNode) => Promise<T>, way: Way = {}): Promise<T> {
-    return await this.shell(pin, (shell) => work(this.nodeIn(shell, pin)), way);
+  async node<T>(machine: EnrolledMachine, work: (node: HostedNode) => Promise<T>, way: Way = {}): Promise<T> {
+    return await this.shell(machine, (shell) => work(this.nodeIn(shell, machine)), way);
   }
 
-  nodeIn(shell: HostShell, { id, address }: Pick<Pin, 'id' | 'address'>): HostedNode {
+  nodeIn(shell: HostShell, { id, address }: Pick<EnrolledMachine, 'id' | 'address'>): HostedNode {
     const name = { environment: this.environment, id };
     return hasPortBlock(address) ? new ServicesNode(shell, name) : new HostedMachine(shell, name);
   }

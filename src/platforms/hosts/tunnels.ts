@@ -1,7 +1,7 @@
 import { Tunnel } from '../../channel/index.js';
 import { tunnelScript } from '../../drivers/index.js';
 import { ipOf } from '../../schema/index.js';
-import type { Pin } from '../pins.js';
+import type { EnrolledMachine } from '../machine-registry.js';
 import { isAbsent, type Servers } from './servers.js';
 
 /** After a failed login the next one waits for this long: servers ban addresses that fail often. */
@@ -23,30 +23,32 @@ export class Tunnels {
   constructor(private readonly servers: Servers) {}
 
   /** @throws QuorateError of the login; Error when the server has no image of this environment */
-  async to(pin: Pin): Promise<Tunnel> {
-    const key = keyOf(pin);
+  async to(machine: EnrolledMachine): Promise<Tunnel> {
+    const key = keyOf(machine);
     const known = this.#lines.get(key);
     if (known?.failure) {
       const { error, at } = known.failure;
-      if (performance.now() - at > AGAIN_MS) this.#open(pin, { error, at: Number.POSITIVE_INFINITY });
+      if (performance.now() - at > AGAIN_MS) this.#open(machine, { error, at: Number.POSITIVE_INFINITY });
       throw error;
     }
-    const tunnel = await (known ?? this.#open(pin)).tunnel;
+    const tunnel = await (known ?? this.#open(machine)).tunnel;
     if (tunnel.isOpen) return tunnel;
     if (this.#lines.get(key) === known) this.#lines.delete(key);
-    return await (this.#lines.get(key) ?? this.#open(pin)).tunnel;
+    return await (this.#lines.get(key) ?? this.#open(machine)).tunnel;
   }
 
   /** The server has just answered: an earlier failure no longer counts. */
-  forgive(pin: Pin): void {
-    if (this.#lines.get(keyOf(pin))?.failure) this.#lines.delete(keyOf(pin));
+  forgive(machine: EnrolledMachine): void {
+    if (this.#lines.get(keyOf(machine))?.failure) this.#lines.delete(keyOf(machine));
   }
 
-  #open(pin: Pin, failure?: Line['failure']): Line {
-    const [key, servers] = [keyOf(pin), this.servers];
-    const tunnel = servers.shell(pin, async (shell) => {
-      const ids = (await servers.nodes()).filter((one) => ipOf(one.address) === ipOf(pin.address)).map(({ id }) => id);
-      return await Tunnel.over(shell.spawn(tunnelScript(servers.environment, [pin.id, ...ids])));
+  #open(machine: EnrolledMachine, failure?: Line['failure']): Line {
+    const [key, servers] = [keyOf(machine), this.servers];
+    const tunnel = servers.shell(machine, async (shell) => {
+      const ids = (await servers.nodes())
+        .filter((one) => ipOf(one.address) === ipOf(machine.address))
+        .map(({ id }) => id);
+      return await Tunnel.over(shell.spawn(tunnelScript(servers.environment, [machine.id, ...ids])));
     });
     const line: Line = { tunnel, failure };
     this.#lines.set(key, line);
@@ -61,6 +63,6 @@ export class Tunnels {
   }
 }
 
-function keyOf({ host }: Pin): string {
+function keyOf({ host }: EnrolledMachine): string {
   return JSON.stringify(host);
 }

@@ -12,7 +12,7 @@ import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import { Ec2Client } from '../../../src/platforms/aws/client/client.js';
 import { bakeOnEc2 } from '../../../src/platforms/aws/image/bake.js';
 import { REAL_TIME, type Time } from '../../../src/platforms/aws/image/time.js';
-import { Pins } from '../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../src/platforms/machine-registry.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
 import { PINNED } from '../../support/platforms/aws/image/model-ec2.js';
 import { type Guest, VirtualEc2 } from '../../support/qemu/virtual-ec2.js';
@@ -188,12 +188,12 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     });
     node = ec2.guest(instance.id);
     id = `a-${instance.id.slice(-8)}`;
-    const [groups, pins] = [{ targetsOf: async () => null }, new Pins(new MemoryStore())];
+    const [groups, registry] = [{ targetsOf: async () => null }, new MachineRegistry(new MemoryStore())];
     platformClient = new Ec2Client({
       environment: 'prod',
       ec2,
       groups,
-      pins,
+      registry,
       operatorKey: async () => operator.privateKey,
       dial,
     });

@@ -4,7 +4,7 @@ import { DataResource } from 'cdktf';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { writeSpec } from '../../../src/cluster/index.js';
 import { Engine, Entry, Platform } from '../../../src/constructs/index.js';
-import { Pins } from '../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../src/platforms/machine-registry.js';
 import { spec } from '../../support/cluster/spec/example.js';
 import { type Planned, PlannedStack, type StackProps } from '../../support/labs/planned-stack.js';
 
@@ -69,7 +69,7 @@ describe('a cluster on hosts that an earlier release deployed', () => {
     await writeSpec(store, spec([], { environment: 'prod', members: cluster.members }));
     for (const { id, host: instance, slot, zone, image, address } of machines) {
       const pinned = { host_key: '', pinned_at: '', claimed: true, released: false };
-      await new Pins(store).add({ id, instance, slot, zone, image, address, ...pinned, phase: 'started' });
+      await new MachineRegistry(store).add({ id, instance, slot, zone, image, address, ...pinned, phase: 'started' });
     }
   });
   afterAll(() => stack.remove());

@@ -27,7 +27,7 @@ import { silenceOf } from '../../ask-agent.js';
 import type { Faults } from '../../client.js';
 import { type ListedMachine, type Machine, noMachine, type PlatformClient } from '../../client.js';
 import { consoleTail } from '../../console-tail.js';
-import { Pins } from '../../pins.js';
+import { MachineRegistry } from '../../machine-registry.js';
 import type { ClientOwner } from '../../platform.js';
 import { type Ec2Machine, Ec2Machines } from './instances.js';
 
@@ -65,7 +65,7 @@ interface Props {
   readonly environment: string;
   readonly ec2: Ec2;
   readonly groups: TargetGroups;
-  readonly pins: Pins;
+  readonly registry: MachineRegistry;
   /** Private SSH key that the machines accept. */
   readonly operatorKey: () => Promise<string>;
   /** Connects to port 22 of a machine; undefined: directly over the network. */
@@ -79,7 +79,7 @@ export async function openEc2Client({ name, store, sshKey }: ClientOwner, site: 
     environment: name,
     ec2: await openEc2({ region }),
     groups: openTargetGroups({ region }),
-    pins: new Pins(store),
+    registry: new MachineRegistry(store),
     dial: way && ((address) => openTunnel({ region }, { id: way.id, dnsName: way.dns_name }, address)),
     operatorKey: sshKey,
   });
@@ -93,7 +93,7 @@ export class Ec2Client implements PlatformClient {
   readonly #pool = new SshPool();
 
   constructor(private readonly props: Props) {
-    this.#machines = new Ec2Machines(props.environment, props.ec2, props.pins);
+    this.#machines = new Ec2Machines(props.environment, props.ec2, props.registry);
     this.dialEngine = props.dial ? (address) => this.#engineAt(address) : null;
   }
 
@@ -111,27 +111,27 @@ export class Ec2Client implements PlatformClient {
 
   async channel(id: string): Promise<AgentChannel> {
     const machine = await this.#known(id);
-    const { pin } = machine;
-    if (pin === null) throw notMet(machine);
-    return await this.#channelTo(pin.address, pin.host_key);
+    const { enrolled } = machine;
+    if (enrolled === null) throw notMet(machine);
+    return await this.#channelTo(enrolled.address, enrolled.host_key);
   }
 
   async meet(id: string, signal: AbortSignal): Promise<void> {
-    const { ec2, pins } = this.props;
+    const { ec2, registry } = this.props;
     const find = async () => {
       this.#machines.forget();
       return await this.#machines.one(id);
     };
     const machine = await waitUntil(find, { deadlineMs: TOLD_MS, intervalMs: POLL_MS, signal });
     if (!machine) throw noMachine(this.props.environment, id);
-    if (machine.pin === null) {
+    if (machine.enrolled === null) {
       const read = async () => hostKeyOnConsole(await ec2.consoleOutput(machine.instance));
       const hostKey = await waitUntil(read, { deadlineMs: CONSOLE_MS, intervalMs: POLL_MS, signal });
       if (hostKey === undefined) throw silentConsole(machine, await consoleTail(this, id));
       const { slot, zone, image, address, instance } = machine;
       const now = new Date().toISOString();
       const about = { id, instance, slot, zone, image, address, host_key: hostKey, pinned_at: now };
-      await pins.add({ ...about, claimed: false, released: false });
+      await registry.add({ ...about, claimed: false, released: false });
       this.#machines.forget();
     }
     await this.#awaitAgent(machine, signal);
@@ -141,7 +141,7 @@ export class Ec2Client implements PlatformClient {
     const { instance } = await this.#known(id);
     // An earlier deploy may have given it up.
     await this.props.ec2.setTerminationProtection(instance, true);
-    await this.props.pins.change(id, { claimed: true });
+    await this.props.registry.change(id, { claimed: true });
     this.#machines.forget();
   }
 
@@ -169,12 +169,12 @@ export class Ec2Client implements PlatformClient {
       // Terraform terminates the instance next, and fails if EC2 refuses that once.
       await delay(this.props.liftingMs ?? LIFTING_MS);
     }
-    await this.props.pins.change(id, { released: true });
+    await this.props.registry.change(id, { released: true });
     this.#machines.forget();
   }
 
   async disown(id: string): Promise<void> {
-    await this.props.pins.change(id, { claimed: false });
+    await this.props.registry.change(id, { claimed: false });
     this.#machines.forget();
   }
 
@@ -185,7 +185,7 @@ export class Ec2Client implements PlatformClient {
   }
 
   async sweep(id: string): Promise<void> {
-    const { ec2, pins } = this.props;
+    const { ec2, registry } = this.props;
     const { instance } = await this.#known(id);
     await ec2.setTerminationProtection(instance, false);
     const ended = async () => {
@@ -195,7 +195,7 @@ export class Ec2Client implements PlatformClient {
       return undefined;
     };
     await waitUntil(ended, { deadlineMs: TERMINATED_MS, intervalMs: POLL_MS });
-    await pins.change(id, { released: true });
+    await registry.change(id, { released: true });
     this.#machines.forget();
   }
 
@@ -243,10 +243,10 @@ export class Ec2Client implements PlatformClient {
 
   /** Connects through the machine's agent. An agent of an earlier version cannot relay: then the network has to do. */
   async #engineAt(address: string): Promise<Duplex> {
-    const pin = (await this.#machines.all()).find((machine) => machine.address === address)?.pin;
-    if (!pin) return await connectDirectly(address, PORTS.api);
+    const enrolled = (await this.#machines.all()).find((machine) => machine.address === address)?.enrolled;
+    if (!enrolled) return await connectDirectly(address, PORTS.api);
     try {
-      return await this.#pool.engine(await this.#target(pin.address, pin.host_key), AGENT_SOCKET);
+      return await this.#pool.engine(await this.#target(enrolled.address, enrolled.host_key), AGENT_SOCKET);
     } catch (error) {
       const isOwn = hasCode(error, 'QRT-NO-RELAY');
       // A user who may only plan cannot read the SSH key.

@@ -2,7 +2,7 @@ import type { Ec2, Ec2Instance, InstanceState } from '../../../cloud-clients/aws
 import type { MachineState } from '../../../cluster/index.js';
 import { machineId, nodeIdOf } from '../../../schema/index.js';
 import type { Machine } from '../../client.js';
-import type { Pin, Pins } from '../../pins.js';
+import type { EnrolledMachine, MachineRegistry } from '../../machine-registry.js';
 
 /** EC2 may not list a new instance everywhere at once: an unlisted one is gone only this long after its enrollment. */
 const KNOWN_EVERYWHERE_MS = 600_000;
@@ -13,7 +13,7 @@ const FRESH_MS = 1_000;
 export interface Ec2Machine extends Machine {
   readonly instance: string;
   readonly state: MachineState;
-  readonly pin: Pin | null;
+  readonly enrolled: EnrolledMachine | null;
 }
 
 /** The environment's machines on EC2, found by their tags, and recorded ones by their instance ids. */
@@ -23,7 +23,7 @@ export class Ec2Machines {
   constructor(
     private readonly environment: string,
     private readonly ec2: Ec2,
-    private readonly pins: Pins,
+    private readonly registry: MachineRegistry,
   ) {}
 
   async all(): Promise<readonly Ec2Machine[]> {
@@ -47,29 +47,29 @@ export class Ec2Machines {
   async #poll(): Promise<readonly Ec2Machine[]> {
     const [tagged, all] = await Promise.all([
       this.ec2.instancesTagged({ 'quorate:environment': this.environment }),
-      this.pins.all(),
+      this.registry.all(),
     ]);
-    const pins = all.filter(({ released }) => !released);
+    const registry = all.filter(({ released }) => !released);
     // Somebody may have removed the tags of a running machine.
-    const untold = pins.filter(({ instance }) => !tagged.some(({ id }) => id === instance));
+    const untold = registry.filter(({ instance }) => !tagged.some(({ id }) => id === instance));
     const asked = await Promise.all(
-      untold.map(async (pin) => pinned(pin, await this.ec2.instance(pin.instance), Date.now())),
+      untold.map(async (enrolled) => pinned(enrolled, await this.ec2.instance(enrolled.instance), Date.now())),
     );
-    const released = new Set(all.filter((pin) => pin.released).map(({ instance }) => instance));
+    const released = new Set(all.filter((enrolled) => enrolled.released).map(({ instance }) => instance));
     const told = tagged
       .filter(({ id }) => !released.has(id))
       .flatMap((instance) => {
-        const pin = pins.find((known) => known.instance === instance.id);
-        return pin ? [pinned(pin, instance, Date.now())] : (stranger(instance) ?? []);
+        const enrolled = registry.find((known) => known.instance === instance.id);
+        return enrolled ? [pinned(enrolled, instance, Date.now())] : (stranger(instance) ?? []);
       });
     return [...told, ...asked];
   }
 }
 
-function pinned(pin: Pin, instance: Ec2Instance | undefined, now: number): Ec2Machine {
-  const { id, slot, zone, image, address, claimed } = pin;
-  const state = instance ? stateOf(instance.state) : hasLongBeenKnown(pin, now) ? 'gone' : 'unknown';
-  return { id, role: 'member', slot, zone, image, address, claimed, instance: pin.instance, state, pin };
+function pinned(enrolled: EnrolledMachine, instance: Ec2Instance | undefined, now: number): Ec2Machine {
+  const { id, slot, zone, image, address, claimed } = enrolled;
+  const state = instance ? stateOf(instance.state) : hasLongBeenKnown(enrolled, now) ? 'gone' : 'unknown';
+  return { id, role: 'member', slot, zone, image, address, claimed, instance: enrolled.instance, state, enrolled };
 }
 
 /** An instance that is not enrolled yet: it is booting, or a killed create has left it. */
@@ -78,7 +78,7 @@ function stranger({ id, state, zone, privateAddress, tags }: Ec2Instance): Ec2Ma
   const machine = machineId.safeParse(nodeIdOf(slot ?? '', id));
   if (!slot || !image || !machine.success || privateAddress === null || state === 'terminated') return null;
   const about = { id: machine.data, role: 'member', slot, zone, image, address: privateAddress } as const;
-  return { ...about, claimed: false, instance: id, state: stateOf(state), pin: null };
+  return { ...about, claimed: false, instance: id, state: stateOf(state), enrolled: null };
 }
 
 /** States in between count as unknown: only `stopped` and `terminated` verify that nothing runs (law 9). */
@@ -87,6 +87,6 @@ function stateOf(state: InstanceState): MachineState {
   return state === 'terminated' ? 'gone' : 'unknown';
 }
 
-function hasLongBeenKnown({ pinned_at }: Pin, now: number): boolean {
+function hasLongBeenKnown({ pinned_at }: EnrolledMachine, now: number): boolean {
   return now - Date.parse(pinned_at) > KNOWN_EVERYWHERE_MS;
 }

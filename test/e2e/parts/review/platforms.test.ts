@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeSpec } from '../../../../src/cluster/index.js';
 import { Engine, Entry, Platform } from '../../../../src/constructs/index.js';
-import { Pins } from '../../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
 import { type Review, reviewPlan, toPlan } from '../../../../src/review/index.js';
 import { startAws } from '../../../support/aws/aws-server.js';
 import { HAS_PROVIDER, providerVariables } from '../../../support/aws/provider.js';
@@ -55,7 +55,7 @@ test('edits of a stack on hosts are judged in its plan', { timeout: 600_000 }, a
   for (const { change } of created.filter(({ type }) => type === 'quorate_hosted_machine')) {
     const { machine_id: id, slot, zone, image, address } = members[change.after.slot];
     const pinned = { host_key: '', pinned_at: '', claimed: true, released: false, phase: 'started' } as const;
-    await new Pins(stack.environment.store).add({
+    await new MachineRegistry(stack.environment.store).add({
       id,
       instance: change.after.host,
       slot,

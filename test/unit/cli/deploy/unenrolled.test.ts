@@ -6,8 +6,8 @@ import { releaseUnfinished } from '../../../../src/cli/deploy/unenrolled.js';
 import { environmentOf } from '../../../../src/environment/project.js';
 import { Ec2Client } from '../../../../src/platforms/aws/client/client.js';
 import { aws } from '../../../../src/platforms/aws/platform.js';
-import { Pins } from '../../../../src/platforms/pins.js';
-import { ID, PIN, ToldEc2 } from '../../../support/platforms/aws/client/told-ec2.js';
+import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
+import { ENROLLED, ID, ToldEc2 } from '../../../support/platforms/aws/client/told-ec2.js';
 
 test('a destroy lifts the protection of its machines without a member, and of no others', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'unenrolled-'));
@@ -17,10 +17,10 @@ test('a destroy lifts the protection of its machines without a member, and of no
   const [unenrolled, notInPlan] = ['i-00000000011111111', 'i-00000000022222222'];
   const ec2 = new ToldEc2();
   ec2.tagged.push(...[ID, unenrolled, notInPlan].map((id) => ToldEc2.instance(id)));
-  const pins = new Pins(environment.store);
-  await pins.add(PIN);
+  const registry = new MachineRegistry(environment.store);
+  await registry.add(ENROLLED);
   const unused = { groups: { targetsOf: async () => null }, operatorKey: async () => '' };
-  const client = new Ec2Client({ environment: 'prod', ec2: ec2.client, pins, liftingMs: 0, ...unused });
+  const client = new Ec2Client({ environment: 'prod', ec2: ec2.client, registry, liftingMs: 0, ...unused });
   const chosen = vi.spyOn(aws, 'client').mockResolvedValue(client);
   onTestFinished(() => chosen.mockRestore());
   const resource_changes = [ID, unenrolled].map((id) => ({

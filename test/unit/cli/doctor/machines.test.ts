@@ -5,7 +5,7 @@ import { checkMachines } from '../../../../src/cli/doctor/namespaces.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { imageDir } from '../../../../src/image/index.js';
 import { Custody, Engine, Entry, HaCluster, Platform } from '../../../../src/index.js';
-import { Pins } from '../../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
 import { temporaryDir } from '../../../support/lib/helpers.js';
 
 const LACKED = { lacks: 'only root can', fix: 'Be root.' };
@@ -51,11 +51,11 @@ describe('for containers on hosts, without root', () => {
     ['fail', `${HOST} needs a new machine`, { ...machine, phase: 'wiped' as const }, false],
     ['warn', 'a deploy that bakes an image would fail', { ...machine, instance: '10.0.0.12' }, true],
     ['warn', 'a deploy that bakes an image would fail', machine, false],
-  ])('says %s: %s', async (result, message, pin, hasImage) => {
+  ])('says %s: %s', async (result, message, enrolled, hasImage) => {
     const project = await temporaryDir();
     const { store, paths } = openEnvironment(project, 'prod');
     const about = { id: 'a-12345678', slot: 'a', zone: 'a', address: '10.0.0.21', host_key: '', pinned_at: '' };
-    if (pin) await new Pins(store).add({ ...about, ...pin, claimed: true, released: false });
+    if (enrolled) await new MachineRegistry(store).add({ ...about, ...enrolled, claimed: true, released: false });
     if (hasImage) mkdirSync(imageDir(paths.images, digest), { recursive: true });
     const found = await checkMachines({ project, environment: 'prod', configuration }, LACKED);
     expect(found).toMatchObject({ result, message: expect.stringContaining(message) });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { writeSite } from '../../../../src/platforms/index.js';
-import { Pins } from '../../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { hostedMachine } from '../../../../src/provider/resources/hosted-machine.js';
 import { quorateHostedMachine } from '../../../../src/schema/resources/index.js';
@@ -32,7 +32,7 @@ test.each([
     claimed: true,
     released: false,
   };
-  for (const node of NODES) await new Pins(store).add({ ...recorded, ...node });
+  for (const node of NODES) await new MachineRegistry(store).add({ ...recorded, ...node });
   const lastServers = NODES.slice(0, members).map((node) => ({ ...node, voter: true, healthy: true }));
   await new OpStateStore(store).write({ ...NO_OP_STATE, lastServers });
   const { diagnostics } = await called(quorateHostedMachine, hostedMachine, dir).plan(null, {

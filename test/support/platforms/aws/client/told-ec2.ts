@@ -1,5 +1,5 @@
 import type { Ec2, Ec2Instance } from '../../../../../src/cloud-clients/aws/index.js';
-import type { Pin } from '../../../../../src/platforms/pins.js';
+import type { EnrolledMachine } from '../../../../../src/platforms/machine-registry.js';
 
 export const IMAGE = `sha256:${'1'.repeat(64)}`;
 export const HOST_KEY = `ssh-ed25519 ${'A'.repeat(68)}`;
@@ -8,7 +8,7 @@ export const ID = 'i-0123456789abcdef0';
 export const MACHINE = 'a-9abcdef0';
 
 /** That machine as it is recorded after its enrolment. */
-export const PIN: Pin = {
+export const ENROLLED: EnrolledMachine = {
   id: MACHINE,
   instance: ID,
   slot: 'a',

@@ -2,26 +2,26 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { TargetGroup } from '../../../../../src/cloud-clients/aws/target-groups.js';
 import { Ec2Client } from '../../../../../src/platforms/aws/client/client.js';
 import { consoleTail } from '../../../../../src/platforms/console-tail.js';
-import { Pins } from '../../../../../src/platforms/pins.js';
+import { MachineRegistry } from '../../../../../src/platforms/machine-registry.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../../src/schema/index.js';
-import { HOST_KEY, ID, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
+import { ENROLLED, HOST_KEY, ID, MACHINE, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('machines on EC2', () => {
   let ec2: ToldEc2;
-  let pins: Pins;
+  let registry: MachineRegistry;
   let group: TargetGroup | null;
   let client: Ec2Client;
-  const met = async () => await pins.add({ ...PIN, pinned_at: new Date().toISOString() });
+  const met = async () => await registry.add({ ...ENROLLED, pinned_at: new Date().toISOString() });
 
   beforeEach(() => {
     ec2 = new ToldEc2();
     ec2.tagged.push(ToldEc2.instance(ID));
-    pins = new Pins(new MemoryStore());
+    registry = new MachineRegistry(new MemoryStore());
     group = null;
     const groups = { targetsOf: async () => group };
     const operatorKey = async () => 'of no use';
-    client = new Ec2Client({ environment: 'prod', ec2: ec2.client, groups, pins, operatorKey, liftingMs: 100 });
+    client = new Ec2Client({ environment: 'prod', ec2: ec2.client, groups, registry, operatorKey, liftingMs: 100 });
   });
 
   test('are sent nothing before their host key is recorded', async () => {
@@ -34,7 +34,7 @@ describe('machines on EC2', () => {
     // Nothing answers at that address, but the recorded host key stays.
     const given = AbortSignal.timeout(500);
     await expect(client.meet(MACHINE, given)).rejects.toThrow();
-    expect(await pins.get(MACHINE)).toMatchObject({ host_key: HOST_KEY, instance: ID, claimed: false });
+    expect(await registry.get(MACHINE)).toMatchObject({ host_key: HOST_KEY, instance: ID, claimed: false });
   });
 
   test('show the end of their console, also before their host key is recorded', async () => {
@@ -46,7 +46,7 @@ describe('machines on EC2', () => {
   });
 
   test('count as enrolled only once they are, and are protected from then on', async () => {
-    await pins.add({ ...PIN, claimed: false, pinned_at: new Date().toISOString() });
+    await registry.add({ ...ENROLLED, claimed: false, pinned_at: new Date().toISOString() });
     await client.abandon(MACHINE);
     expect(await client.machine(MACHINE)).toMatchObject({ claimed: false, state: 'running' });
     await client.claim(MACHINE);
@@ -109,13 +109,13 @@ describe('machines on EC2', () => {
 
   test('keep the host key that the first deploy recorded', async () => {
     await met();
-    await pins.add({ ...(await pinned()), host_key: `ssh-ed25519 ${'B'.repeat(68)}` });
+    await registry.add({ ...(await pinned()), host_key: `ssh-ed25519 ${'B'.repeat(68)}` });
     expect((await pinned()).host_key).toBe(HOST_KEY);
   });
 
   async function pinned() {
-    const pin = await pins.get(MACHINE);
-    if (!pin) throw new Error('it was not met');
-    return pin;
+    const enrolled = await registry.get(MACHINE);
+    if (!enrolled) throw new Error('it was not met');
+    return enrolled;
   }
 });

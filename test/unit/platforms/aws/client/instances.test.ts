@@ -1,25 +1,26 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Ec2Machines } from '../../../../../src/platforms/aws/client/instances.js';
-import { Pins } from '../../../../../src/platforms/pins.js';
-import { ID, IMAGE, MACHINE, PIN, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
+import { MachineRegistry } from '../../../../../src/platforms/machine-registry.js';
+import { ENROLLED, ID, IMAGE, MACHINE, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('the list of machines on EC2', () => {
   let ec2: ToldEc2;
-  let pins: Pins;
+  let registry: MachineRegistry;
   let seen: Ec2Machines;
-  const pin = async (change: { pinned_at?: string; claimed?: boolean } = {}) => await pins.add({ ...PIN, ...change });
+  const enrolled = async (change: { pinned_at?: string; claimed?: boolean } = {}) =>
+    await registry.add({ ...ENROLLED, ...change });
 
   beforeEach(() => {
     ec2 = new ToldEc2();
-    pins = new Pins(new MemoryStore());
-    seen = new Ec2Machines('prod', ec2.client, pins);
+    registry = new MachineRegistry(new MemoryStore());
+    seen = new Ec2Machines('prod', ec2.client, registry);
   });
 
   test('finds machines by their tags; an id is the slot and the last eight digits of the instance id', async () => {
     ec2.tagged.push(ToldEc2.instance(ID));
     const about = { id: MACHINE, slot: 'a', zone: 'eu-west-1a', address: '10.20.0.4', image: IMAGE };
-    expect(await seen.all()).toMatchObject([{ ...about, state: 'running', claimed: false, pin: null }]);
+    expect(await seen.all()).toMatchObject([{ ...about, state: 'running', claimed: false, enrolled: null }]);
   });
 
   test.each([
@@ -30,29 +31,29 @@ describe('the list of machines on EC2', () => {
     ['shutting-down', 'unknown'],
     ['terminated', 'gone'],
   ] as const)('gives an enrolled machine that EC2 calls %s the state %s', async (state, expected) => {
-    await pin();
+    await enrolled();
     ec2.tagged.push(ToldEc2.instance(ID, { state, privateAddress: null }));
     expect(await seen.all()).toMatchObject([{ id: MACHINE, address: '10.20.0.4', state: expected }]);
   });
 
   test('finds an enrolled machine that has lost its tags by its instance id', async () => {
-    await pin();
+    await enrolled();
     ec2.byId.set(ID, ToldEc2.instance(ID, { tags: {} }));
     expect(await seen.all()).toMatchObject([{ id: MACHINE, state: 'running' }]);
   });
 
   test('does not call a machine gone that EC2 does not list right after its enrolment', async () => {
-    await pin({ pinned_at: new Date().toISOString() });
+    await enrolled({ pinned_at: new Date().toISOString() });
     expect(await seen.all()).toMatchObject([{ id: MACHINE, state: 'unknown' }]);
   });
 
   test('calls a machine gone that EC2 does not list long after its enrolment', async () => {
-    await pin();
+    await enrolled();
     expect(await seen.all()).toMatchObject([{ id: MACHINE, state: 'gone' }]);
   });
 
   test('fails when EC2 does not answer, and asks again the next time', async () => {
-    await pin();
+    await enrolled();
     ec2.failing = true;
     await expect(seen.all()).rejects.toThrow('EC2 does not answer');
     ec2.failing = false;

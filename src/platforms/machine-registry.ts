@@ -13,7 +13,7 @@ import {
 const DIR = 'machines/';
 
 /** What the store records of a machine from its enrollment on. Nothing in it is secret. */
-const pin = z.object({
+const enrolledMachine = z.object({
   id: machineId,
   /** What the platform calls the machine, for example an instance id on EC2. */
   instance: z.string(),
@@ -38,24 +38,24 @@ const pin = z.object({
   /** Only for a node on its server's own address: the servers that its packet filter admits as members. */
   members: z.array(z.string()).optional(),
 });
-export type Pin = z.infer<typeof pin>;
+export type EnrolledMachine = z.infer<typeof enrolledMachine>;
 
 /** Enrolled machines, in the environment's store: operators on all computers expect the same host keys. */
-export class Pins {
+export class MachineRegistry {
   constructor(private readonly store: EnvironmentStore) {}
 
-  async all(): Promise<readonly Pin[]> {
+  async all(): Promise<readonly EnrolledMachine[]> {
     const keys = await this.store.list(DIR);
     const values = await Promise.all(keys.map(async (key) => ({ key, value: await this.store.get(key) })));
-    return values.flatMap(({ key, value }) => (value ? [decodeJson(pin, value.body, key)] : []));
+    return values.flatMap(({ key, value }) => (value ? [decodeJson(enrolledMachine, value.body, key)] : []));
   }
 
-  async get(id: string): Promise<Pin | undefined> {
-    return await readDocument(this.store, keyOf(id), pin);
+  async get(id: string): Promise<EnrolledMachine | undefined> {
+    return await readDocument(this.store, keyOf(id), enrolledMachine);
   }
 
   /** When two deploys enroll a machine at the same time, the first record is kept. */
-  async add(made: Pin): Promise<void> {
+  async add(made: EnrolledMachine): Promise<void> {
     try {
       await this.store.put(keyOf(made.id), encodeJson(made), { absent: true });
     } catch (error) {
@@ -65,7 +65,7 @@ export class Pins {
 
   async change(
     id: string,
-    change: Partial<Pick<Pin, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members'>>,
+    change: Partial<Pick<EnrolledMachine, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members'>>,
   ): Promise<void> {
     // Terraform works on several machines at once, and each may change the record of another.
     await inTurn(`record of ${id}`, async () => {
