@@ -13,7 +13,7 @@ import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
 import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
-import { EXIT, ending, runOrFail } from './exit.js';
+import { EXIT, runCommand, runOrFail } from './exit.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
@@ -76,7 +76,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
     if (from !== undefined && options.plan) return await inspect(io, from, options);
     const ways = [snapshot !== undefined, join !== undefined, takeOver, leave].filter(Boolean).length;
     if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
-      return await ending(io, EXIT.failed, async () => {
+      return await runCommand(io, EXIT.failed, async () => {
         throw incomplete();
       });
     if (snapshot === undefined) return await live(io, input, name, options);

@@ -4,7 +4,7 @@ import { type CommandIO, processIO } from '../lib/index.js';
 import { type CompactionReport, planCompaction, size } from '../operations/compact/compact.js';
 import { paintFor } from '../schema/index.js';
 import { type DayTwoOptions, dayTwoOptions, renderSteps } from './day-two.js';
-import { EXIT, ending, environmentCommand } from './exit.js';
+import { EXIT, environmentCommand, runCommand } from './exit.js';
 import { table } from './render/table.js';
 
 interface Options extends DayTwoOptions {
@@ -27,7 +27,7 @@ export function compactCommand(io: CommandIO = processIO): Command {
   return dayTwoOptions(command)
     .addHelpText('after', HELP)
     .action((name: string, options: Options) =>
-      ending(io, EXIT.failed, async () => await compact(io, environmentOf(io.cwd, name), options)),
+      runCommand(io, EXIT.failed, async () => await compact(io, environmentOf(io.cwd, name), options)),
     );
 }
 

@@ -4,7 +4,7 @@ import { assertOwnStore, type Environment, environmentOf, notDeployed } from '..
 import { type CommandIO, interruptible } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
 import { foresee, runOperation } from '../operations/job/run.js';
-import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
+import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
 export interface DayTwoOptions {
@@ -40,7 +40,7 @@ export function runDayTwo<R>(
   { plan, json }: DayTwoOptions,
   { kind, prepare, render, failure }: DayTwoCommand<R>,
 ): Promise<void> {
-  return ending(io, EXIT.failed, async () => {
+  return runCommand(io, EXIT.failed, async () => {
     const { environment, spec } = await deployed(io.cwd, name);
     const preparation = await prepare(environment, spec);
     await interruptible(async (signal) => {

@@ -22,7 +22,7 @@ import { ask } from './confirm.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { lockingReleases } from './engine/lock.js';
-import { EXIT, ending, printError, withExitCodes } from './exit.js';
+import { EXIT, printError, runCommand, withExitCodes } from './exit.js';
 import { detailsOption, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
 
@@ -73,7 +73,7 @@ export function deployCommand(io: CommandIO = processIO): Command {
     .addOption(new Option('--post <where>', 'post the result to the pull request').choices(['github']))
     .option('--json', 'print the result as JSON; needs --auto-approve or --approved', false)
     .addHelpText('after', HELP)
-    .action((name: string, options: Options) => ending(io, EXIT.failed, () => deploy(io, name, options)));
+    .action((name: string, options: Options) => runCommand(io, EXIT.failed, () => deploy(io, name, options)));
 }
 
 /** `quorate destroy ENV`: destroys everything in the stack, on any platform. */
@@ -85,7 +85,7 @@ export function destroyCommand(io: CommandIO = processIO): Command {
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON; needs --auto-approve', false)
     .action((name: string, options: Options) =>
-      ending(io, EXIT.failed, () => deploy(io, name, { ...options, destroy: true })),
+      runCommand(io, EXIT.failed, () => deploy(io, name, { ...options, destroy: true })),
     );
   return withExitCodes(command, { 0: 'destroyed, or there was nothing', 1: 'refused or failed' });
 }

@@ -6,7 +6,7 @@ import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
 import { type Finding, fail, ok } from './doctor/finding.js';
 import { checkRecovery } from './doctor/recovery.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 interface DoctorOptions {
   readonly json: boolean;
@@ -23,7 +23,7 @@ export function doctorCommand(io: CommandIO = processIO): Command {
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)
     .action((name: string | undefined, { json, quiet }: DoctorOptions) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
         const { findings, configuration } = await checkStack(io, environment);
         const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };

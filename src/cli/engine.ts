@@ -28,7 +28,7 @@ import {
   type ForMachines,
   importCommand,
 } from './engine/transfer.js';
-import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
+import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
 
 /**
  * `quorate engine list | news | add | fetch | verify | export | import`.
@@ -129,7 +129,7 @@ function verifyCommand({ print = processIO.print, note = processIO.note, ...opti
     .description('verify the checksum of every cached engine; damaged ones are removed, and fetched again when needed')
     .option('--json', 'print a JSON array', false)
     .action(({ json }: { json: boolean }) =>
-      ending({ note }, EXIT.cannotTell, async () => {
+      runCommand({ note }, EXIT.cannotTell, async () => {
         const engines = await verifyEngines(options);
         print(json ? JSON.stringify(engines, null, 2) : renderVerified(engines));
         return engines.every(({ intact }) => intact) ? EXIT.done : EXIT.failed;

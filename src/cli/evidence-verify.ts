@@ -6,7 +6,7 @@ import type { CommandIO } from '../lib/index.js';
 import { operatorAuthorities } from '../operations/evidence/sign.js';
 import { type VerifiedEvidence, verifyEvidence } from '../operations/evidence/verify.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 interface Options {
   readonly authority?: string;
@@ -27,7 +27,7 @@ export function verifyCommand(io: CommandIO): Command {
     )
     .option('--json', 'print the result as JSON', false)
     .action((file: string, { authority, ...options }: Options, { parent }: Command) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         // Below the whole program, `evidence` takes this option for its own.
         const json = options.json || parent?.opts()['json'] === true;
         const verified = verifyEvidence(read(resolve(io.cwd, file)));

@@ -8,7 +8,7 @@ import { engineBinary, publishAuthorities } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { ending, environmentCommand, withExitCodes } from './exit.js';
+import { environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { forwardSignals } from './forward-signals.js';
 import { clientEntry, clientVariables, requestToken } from './login.js';
 
@@ -23,7 +23,7 @@ export function execCommand(io: CommandIO = processIO): Command {
       "run a command with the cluster's address and CA; in a lab also with a token, which is revoked afterwards",
     )
     .argument('<command...>', "after --; the engine's binary is used if vault or bao is not installed")
-    .action((name: string, words: string[]) => ending(io, FAILED, () => exec(io, name, words)));
+    .action((name: string, words: string[]) => runCommand(io, FAILED, () => exec(io, name, words)));
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
     [FAILED]: 'not deployed, or no login',

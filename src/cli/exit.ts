@@ -11,7 +11,7 @@ export function printError(error: unknown, note: CommandIO['note'] = processIO.n
 }
 
 /** Runs a command's work and sets the exit code that it returns. If it throws, prints the error and sets `onError`. */
-export async function ending(
+export async function runCommand(
   { note }: Pick<CommandIO, 'note'>,
   onError: number,
   work: () => Promise<number>,
@@ -26,7 +26,7 @@ export async function ending(
 
 /** Runs the work of a command that has only two results: exit code 0, or 1 if it throws. */
 export function runOrFail(io: Pick<CommandIO, 'note'>, work: () => Promise<void>): Promise<void> {
-  return ending(io, EXIT.failed, () => work().then(() => EXIT.done));
+  return runCommand(io, EXIT.failed, () => work().then(() => EXIT.done));
 }
 
 /** Adds the meaning of the exit codes to a command's help. */

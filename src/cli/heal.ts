@@ -6,7 +6,7 @@ import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
 import { reasonOf } from '../schema/index.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 
 const POLL_MS = 30_000;
 const MINUTE_MS = 60_000;
@@ -44,7 +44,7 @@ export function healCommand(io: CommandIO = processIO): Command {
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addHelpText('after', HELP)
     .action((name: string, options: Options) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
         if (options.install) return install(io, environment, options);
         const { patience, most, window = null, watch } = options;

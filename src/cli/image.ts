@@ -19,7 +19,7 @@ import { type DeclaredImage, imageAccount } from '../platforms/index.js';
 import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
-import { EXIT, ending, runOrFail, withExitCodes } from './exit.js';
+import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const SHORT = 'sha256:'.length + 12;
@@ -65,7 +65,7 @@ function inspectCommand(io: CommandIO): Command {
 
 function verifyCommand(io: CommandIO): Command {
   const command = new Command('verify').description('verify every image against its manifest').action(() =>
-    ending(io, EXIT.failed, async () => {
+    runCommand(io, EXIT.failed, async () => {
       const { stored } = await inspect(io);
       const damaged = stored.filter(({ state }) => state.condition !== 'intact');
       for (const image of damaged) io.note(notIntact(image.digest, image.state).toString());
@@ -81,7 +81,7 @@ function pruneCommand(io: CommandIO): Command {
     .description('remove images that no machine uses; the newest two of every environment are kept')
     .option('--region <name>', 'remove those of this AWS account in this region instead')
     .action(({ region }: { region?: string }) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const { images, stored, used } = await inspect(io);
         if (region !== undefined) {
           const { removed, deprecated } = await (await imageAccount()).pruneImages(region, new Set(used.keys()));
@@ -197,7 +197,7 @@ function diskCommand(io: CommandIO): Command {
     .argument('<environment>', 'stack of the project, for example prod')
     .argument('<file>', 'file to write: .qcow2, .raw, .vhd (Azure) or .tar.gz (Google Cloud)')
     .action((name: string, given: string) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         environmentOf(io.cwd, name);
         const file = resolve(io.cwd, given);
         await interruptible((signal) => {

@@ -5,7 +5,7 @@ import { refreshReleaseData } from '../engine/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { NEWEST_TESTED, supportedMinorOf } from '../schema/index.js';
 import { ask } from './confirm.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, prodLines, projectFiles } from './init/files.js';
 import { generateOperatorKey } from './init/holders.js';
 import { packageManagerOf } from './init/package-manager.js';
@@ -48,7 +48,7 @@ export function initCommand(io: CommandIO = processIO): Command {
     .option('--yes', 'ask nothing; with --hosts, accept unknown host keys and hold the key shares alone', false)
     .option('--with-configuration', 'also write a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
-    .action((options: InitOptions) => ending(io, EXIT.failed, () => initialize(io, options)));
+    .action((options: InitOptions) => runCommand(io, EXIT.failed, () => initialize(io, options)));
   return withExitCodes(command, { 0: 'done', 1: 'failed; it can be repeated' });
 }
 

@@ -2,7 +2,7 @@ import { Argument, Command } from 'commander';
 import { Listr, type ListrTask } from 'listr2';
 import { type CommandIO, drawsLists, interruptible, processIO } from '../lib/index.js';
 import type { DayTwoOptions } from './day-two.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { EXERCISES, type Exercise, type ExerciseStep } from './lab/exercises.js';
 import { Practice } from './lab/practice.js';
 
@@ -19,7 +19,7 @@ function exerciseCommand(io: CommandIO): Command {
     .option('--plan', 'show the steps, do nothing', false)
     .option('--json', 'print the results as JSON', false)
     .action((which: string, name: string, options: DayTwoOptions) =>
-      ending(io, EXIT.failed, () =>
+      runCommand(io, EXIT.failed, () =>
         interruptible(async (signal) => {
           const practice = new Practice(io.cwd, name, signal);
           const chosen = Object.entries(EXERCISES).filter(([number]) => which === 'all' || number === which);

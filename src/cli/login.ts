@@ -6,7 +6,7 @@ import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluste
 import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
 import { CERTIFICATE_MOUNT, type EngineName, hasCode, QuorateError } from '../schema/index.js';
 import { deployed, runOnDeployed } from './day-two.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
 
 /** `quorate login ENV`: prints a token to standard output, and nothing else. */
@@ -44,7 +44,7 @@ export function envCommand(io: CommandIO = processIO): Command {
     .option('--unset', 'print the commands that unset them', false)
     .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')
     .action((name: string, options: EnvOptions) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         const at = await clientEntry(environment, spec);
         if (options.unset) {

@@ -4,7 +4,7 @@ import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { lineText } from '../operations/logs/lines.js';
 import { followLogs, type ShowLogsRequest, showLogs } from '../operations/logs/logs.js';
 import { MOST_LOG_LINES } from '../schema/index.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 
 interface LogsOptions {
   readonly follow: boolean;
@@ -22,7 +22,7 @@ export function logsCommand(io: CommandIO = processIO): Command {
     .option('--platform', 'read what the platform has, such as the console, without asking the agent', false)
     .option('--json', 'print one JSON object per line: node, source, time, text', false)
     .action((name: string, node: string | undefined, { follow, json, lines, platform }: LogsOptions) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
         const request: ShowLogsRequest = {
           node,

@@ -6,7 +6,7 @@ import { accountOf } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
 import { bucketOf } from '../state/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 const operator = z.object({ site: z.object({ type: z.string() }).optional() });
 const synthesised = z.object({
@@ -21,7 +21,7 @@ export function permissionsCommand(io: CommandIO = processIO): Command {
     )
     .argument('<environment>', 'stack of the project, for example prod')
     .action((given: string) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const configuration = await configurationOf(io.cwd, given, io);
         const name = originalName(io.cwd, given);
         const location = bucketOf(locationsOf(findProjectDir(io.cwd)).stores[name]);

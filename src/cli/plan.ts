@@ -8,7 +8,7 @@ import {
 } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
 import { renderPlan } from './render/plan.js';
 
@@ -25,7 +25,7 @@ export function planCommand(io: CommandIO = processIO): Command {
       '\nThis compares the cluster with the last deploy; `npx quorate diff ENVIRONMENT` plans a change of the stack.',
     )
     .action((name: string, { json }: { json: boolean }) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
         const observed = await observeWithSettings(environment);

@@ -11,7 +11,7 @@ import { readLogins } from '../operations/rehearse/logins.js';
 import { type RehearsalRequest, rehearse } from '../operations/rehearse/rehearse.js';
 import { rehearsalDocument } from '../operations/rehearse/render.js';
 import { engineName, paintFor, reasonOf } from '../schema/index.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
 import { table } from './render/table.js';
 import { foreignAddress } from './server-address.js';
@@ -87,7 +87,7 @@ export function rehearseUpgradeCommand(io: CommandIO = processIO, input: ShareIn
       if (to === undefined && (from ?? via ?? logins ?? auditLog ?? changelog) !== undefined) {
         command.error("error: required option '--to <release>' not specified");
       }
-      return ending(io, EXIT.cannotTell, async () => {
+      return runCommand(io, EXIT.cannotTell, async () => {
         for (const file of [...(options.out ?? []), ...(options.metrics ? [options.metrics] : [])])
           await assertWritable(resolve(io.cwd, file));
         return await (to === undefined ? backup(io, input, options) : upgrade(io, input, options, to));

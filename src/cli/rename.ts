@@ -14,7 +14,7 @@ import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { readIdentity } from '../state/index.js';
 import { hasStacks } from '../terraform/synthesis.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 /** `quorate rename ENV NAME`: lets the stack of another name operate an environment. */
 export function renameCommand(io: CommandIO = processIO): Command {
@@ -24,7 +24,7 @@ export function renameCommand(io: CommandIO = processIO): Command {
     )
     .argument('<environment>', 'its current name, for example prod')
     .argument('<name>', 'its new name, for example prod-eu')
-    .action((name: string, next: string) => ending(io, EXIT.failed, () => rename(io, name, validName(next))));
+    .action((name: string, next: string) => runCommand(io, EXIT.failed, () => rename(io, name, validName(next))));
   return withExitCodes(command, { 0: 'renamed', 1: 'refused or failed' });
 }
 

@@ -9,7 +9,7 @@ import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
 import { duration, paintFor, QuorateError } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
 import { renderPlan } from './render/plan.js';
 
@@ -38,7 +38,7 @@ export function rollbackCommand(io: CommandIO = processIO): Command {
         '\nnothing changes before that deploy, which restores the snapshot once no node of the new version is left.',
     )
     .action((name: string, { plan, yes, restore }: RollbackOptions) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         if (restore) return await goBack(io, environment, spec, { plan, yes });
         const observed = await observeCluster(environment);

@@ -21,7 +21,7 @@ import { paintFor, reasonOf } from '../schema/index.js';
 import { allCopies, type SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo, runOnDeployed } from './day-two.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import {
   renderKept,
   renderSnapshot,
@@ -231,7 +231,7 @@ function reading(
     .argument('<environment>', 'environment, for example lab')
     .option('--json', 'print it as JSON', false)
     .action((name: string, ...rest: unknown[]) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         const id = typeof rest[0] === 'string' ? rest[0] : undefined;
         return await withCluster(environment, spec, (access) => read(access, command.opts(), id));

@@ -5,7 +5,7 @@ import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
 import { hasCode } from '../schema/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type DestinationOptions, destinationsOf } from './store/destination.js';
 import { storeExecCommand } from './store/exec.js';
 import { storeLogCommand } from './store/log.js';
@@ -58,7 +58,7 @@ function moveCommand(io: CommandIO): Command {
     .option('--no-server-side-encryption', 'for S3-compatible storage that rejects requests to encrypt objects')
     .option('--credentials-file <path>', 'credentials for the bucket (default: where the AWS tools find them)')
     .option('--json', 'print the old and the new locations as JSON', false)
-    .action((given: string, options: MoveOptions) => ending(io, EXIT.failed, () => move(io, given, options)));
+    .action((given: string, options: MoveOptions) => runCommand(io, EXIT.failed, () => move(io, given, options)));
   return withExitCodes(command, { 0: 'moved, or already there', 1: 'refused or failed; run it again' });
 }
 

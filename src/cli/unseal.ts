@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { hintAtOwnShare } from './keys/recipes.js';
 import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
@@ -27,7 +27,7 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
       '\nA share is typed without being shown, or piped: gpg --decrypt share.asc | quorate unseal prod',
     )
     .action((name: string, options: UnsealOptions) =>
-      ending(io, EXIT.failed, async () => {
+      runCommand(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         if (options.shares && !hasPeerSeal(spec)) throw noPeerSeal(name, spec.seal.type);
         if (hasPeerSeal(spec)) {

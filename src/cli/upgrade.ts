@@ -7,7 +7,7 @@ import { type Review, render } from '../review/index.js';
 import { deployCommand, type EngineRelease, QuorateError } from '../schema/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
 import { lockingReleases, lockRelease, nowLocked } from './engine/lock.js';
-import { EXIT, ending, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { detailsOption } from './review-options.js';
 import { reviewStack } from './review-run.js';
 import { chooseRelease } from './upgrade/choose.js';
@@ -47,7 +47,7 @@ export function upgradeCommand(io: CommandIO = processIO): Command {
     .option('--no-review', 'do not plan, which needs access to state and cluster')
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON', false)
-    .action((name: string, options: Options) => ending(io, EXIT.failed, () => upgrade(io, name, options)));
+    .action((name: string, options: Options) => runCommand(io, EXIT.failed, () => upgrade(io, name, options)));
   return withExitCodes(command, {
     0: 'the stack specifies the release',
     1: 'failed',

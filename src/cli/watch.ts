@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import { environmentOf, lastRefusal } from '../environment/index.js';
 import { type CommandIO, drawsLists, interruptible, processIO } from '../lib/index.js';
-import { EXIT, ending, environmentCommand, withExitCodes } from './exit.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { renderRefusal } from './render/status-text.js';
-import { type Ending, watchOperations } from './watch/follow.js';
+import { type Outcome, watchOperations } from './watch/follow.js';
 import { LinesView } from './watch/lines.js';
 import type { OperationView } from './watch/view.js';
 
@@ -13,17 +13,17 @@ export function watchCommand(io: CommandIO = processIO): Command {
     .description('show the latest operation step by step; one that is running is followed to its end')
     .option('--follow', 'also follow the operations after it, until Ctrl-C', false)
     .action((name: string, { follow }: { follow: boolean }) =>
-      ending(io, EXIT.cannotTell, async () => {
+      runCommand(io, EXIT.cannotTell, async () => {
         const environment = environmentOf(io.cwd, name);
         const { store } = environment;
         const view = await viewFor(io);
-        let last: Ending | undefined;
+        let last: Outcome | undefined;
         const wasStopped = await interruptible(async (signal) => {
           for await (const event of watchOperations(store, { keepGoing: follow, signal })) {
             if (event.type === 'entry') view.entry(event.entry);
             else {
-              view.ended(event.operation, event.ending);
-              last = event.ending;
+              view.ended(event.operation, event.outcome);
+              last = event.outcome;
             }
           }
           return signal.aborted;
@@ -43,7 +43,7 @@ export function watchCommand(io: CommandIO = processIO): Command {
   });
 }
 
-function exitOf(last: Ending | undefined): number {
+function exitOf(last: Outcome | undefined): number {
   if (last === undefined) return EXIT.cannotTell;
   return last === 'done' ? EXIT.done : EXIT.failed;
 }

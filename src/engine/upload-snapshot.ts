@@ -40,8 +40,8 @@ export async function uploadSnapshot(
   const others = whileItAnswers(engine, () => hung.abort(blocks(id)));
   try {
     const archive = watched(createReadStream(file), () => silence.refresh());
-    const ending = AbortSignal.any([signal, hung.signal]);
-    await engine.raft.snapshotRestore(archive, { force }, { deadlineMs: UPLOAD_MS, signal: ending });
+    const aborted = AbortSignal.any([signal, hung.signal]);
+    await engine.raft.snapshotRestore(archive, { force }, { deadlineMs: UPLOAD_MS, signal: aborted });
   } catch (cause) {
     if (cause instanceof EngineError && cause.says('i/o timeout')) throw tooSlow(id, cause);
     if (!(cause instanceof EngineError) || cause.status !== 400) throw cause;

@@ -10,7 +10,7 @@ import {
   type ReleaseData,
   safetyOf,
 } from '../../schema/index.js';
-import { EXIT, ending, withExitCodes } from '../exit.js';
+import { EXIT, runCommand, withExitCodes } from '../exit.js';
 import { table } from '../render/table.js';
 import type { EngineCommandContext } from './transfer.js';
 
@@ -24,7 +24,7 @@ export function newsCommand(
     .addArgument(new Argument('[engine]', 'default: both').choices(engineName.options))
     .option('--json', 'print a JSON object, and no progress', false)
     .action((only: EngineName | undefined, { json }: { json: boolean }) =>
-      ending({ note }, EXIT.failed, async () => {
+      runCommand({ note }, EXIT.failed, async () => {
         const names = only === undefined ? engineName.options : [only];
         const now = clock();
         if (!json) note(`reading the releases of ${names.join(' and ')}`);

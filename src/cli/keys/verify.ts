@@ -6,7 +6,7 @@ import { readSealedSnapshot, type SealedSnapshot, verifyShares } from '../../ope
 import { type ProofTurn, verifySharesJob } from '../../operations/keys/verify.js';
 import { recorded } from '../backup-record.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from '../day-two.js';
-import { EXIT, ending } from '../exit.js';
+import { EXIT, runCommand } from '../exit.js';
 import { personalShare, pipedShares, readShares, renderTurn, type ShareInput, sharesIn } from '../unseal/read-share.js';
 import { typedSealShares } from '../unseal/snapshot-shares.js';
 
@@ -32,7 +32,8 @@ export function verifyCommand(io: CommandIO, input: ShareInput): Command {
     .option('--seal-key <file>', "with --snapshot of a static seal: your copy of the store's working/keys/seal");
   return dayTwoOptions(command).action((name: string | undefined, options: Options) => {
     const { snapshot } = options;
-    if (snapshot !== undefined) return ending(io, EXIT.failed, () => withSnapshot(io, input, name, snapshot, options));
+    if (snapshot !== undefined)
+      return runCommand(io, EXIT.failed, () => withSnapshot(io, input, name, snapshot, options));
     if (name === undefined) command.error("error: missing required argument 'environment', or --snapshot");
     if (options.sealKey !== undefined) command.error('error: --seal-key needs --snapshot');
     return withCluster(io, input, name, options);

@@ -3,7 +3,7 @@ import { environmentPaths, findProjectDir, originalName, sharedStateOf, validNam
 import type { CommandIO } from '../../lib/index.js';
 import { serveState } from '../../state/index.js';
 import { FAILED, NOT_RUN, run } from '../exec.js';
-import { ending, environmentCommand, printError, withExitCodes } from '../exit.js';
+import { environmentCommand, printError, runCommand, withExitCodes } from '../exit.js';
 
 /** `quorate store exec ENV -- COMMAND`: serves the shared Terraform state for as long as a program runs. */
 export function storeExecCommand(io: CommandIO): Command {
@@ -13,7 +13,7 @@ export function storeExecCommand(io: CommandIO): Command {
     )
     .summary('run Terraform or cdktf on the shared state')
     .argument('<command...>', 'after --')
-    .action((name: string, words: string[]) => ending(io, FAILED, () => exec(io, name, words)));
+    .action((name: string, words: string[]) => runCommand(io, FAILED, () => exec(io, name, words)));
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
     [FAILED]: 'the state cannot be served, or its lock was lost',

@@ -14,14 +14,14 @@ import {
 const GUARD_MS = 500;
 
 /** How an operation ended; `interrupted`: its process died or lost the lock before it recorded an end. */
-export type Ending = 'done' | 'failed' | 'interrupted';
+export type Outcome = 'done' | 'failed' | 'interrupted';
 
 export type WatchEvent =
   | { readonly type: 'entry'; readonly entry: JournalEntry }
-  | { readonly type: 'ended'; readonly operation: string; readonly ending: Ending };
+  | { readonly type: 'ended'; readonly operation: string; readonly outcome: Outcome };
 
 /** How an entry ends its operation, or undefined when it does not. */
-export function endingOf({ step, state }: JournalEntry): 'done' | 'failed' | undefined {
+export function outcomeOf({ step, state }: JournalEntry): 'done' | 'failed' | undefined {
   return step === WHOLE && state !== 'started' ? state : undefined;
 }
 
@@ -39,25 +39,25 @@ export async function* watchOperations(
   let running: string | undefined;
   for (const { key, entry } of latest) {
     after = key;
-    running = endingOf(entry) ? undefined : entry.operation;
+    running = outcomeOf(entry) ? undefined : entry.operation;
     yield { type: 'entry', entry };
-    const ending = endingOf(entry);
-    if (ending) yield { type: 'ended', operation: entry.operation, ending };
+    const outcome = outcomeOf(entry);
+    if (outcome) yield { type: 'ended', operation: entry.operation, outcome };
   }
   while (!signal.aborted && (running !== undefined || keepGoing)) {
     for await (const { key, entry } of untilItsHolderDies(store, lease, running, after, signal)) {
       after = key;
       running = entry.operation;
       yield { type: 'entry', entry };
-      const ending = endingOf(entry);
-      if (!ending) continue;
+      const outcome = outcomeOf(entry);
+      if (!outcome) continue;
       running = undefined;
-      yield { type: 'ended', operation: entry.operation, ending };
+      yield { type: 'ended', operation: entry.operation, outcome };
       if (!keepGoing) return;
       break;
     }
     if (running !== undefined && !signal.aborted && !(await isHeldBy(store, lease, running))) {
-      yield { type: 'ended', operation: running, ending: 'interrupted' };
+      yield { type: 'ended', operation: running, outcome: 'interrupted' };
       running = undefined;
     }
   }

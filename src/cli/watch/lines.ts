@@ -1,5 +1,5 @@
 import { type JournalEntry, WHOLE } from '../../state/index.js';
-import type { Ending } from './follow.js';
+import type { Outcome } from './follow.js';
 import type { OperationView } from './view.js';
 
 /** Prints one line per entry, for logs and pipes. */
@@ -10,8 +10,8 @@ export class LinesView implements OperationView {
     this.print(entryLine(entry));
   }
 
-  ended(operation: string, ending: Ending): void {
-    if (ending === 'interrupted') this.print(interruptedLine(operation));
+  ended(operation: string, outcome: Outcome): void {
+    if (outcome === 'interrupted') this.print(interruptedLine(operation));
   }
 
   async close(): Promise<void> {}

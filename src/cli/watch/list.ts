@@ -1,6 +1,6 @@
 import { type JournalEntry, WHOLE } from '../../state/index.js';
 import { LiveList } from '../render/live-list.js';
-import type { Ending } from './follow.js';
+import type { Outcome } from './follow.js';
 import { detailOf, interruptedLine } from './lines.js';
 import type { OperationView } from './view.js';
 
@@ -18,9 +18,9 @@ export class ListView implements OperationView {
     else this.list.fail(step, `${step}${detailOf(entry)}`);
   }
 
-  ended(operation: string, ending: Ending): void {
+  ended(operation: string, outcome: Outcome): void {
     this.list.failRest('no end was recorded');
-    if (ending === 'interrupted') this.list.afterwards(() => this.print(interruptedLine(operation)));
+    if (outcome === 'interrupted') this.list.afterwards(() => this.print(interruptedLine(operation)));
   }
 
   async close(): Promise<void> {

@@ -1,10 +1,10 @@
 import type { JournalEntry } from '../../state/index.js';
-import type { Ending } from './follow.js';
+import type { Outcome } from './follow.js';
 
 /** Shows operations as they go. Calls come in the order of the journal. */
 export interface OperationView {
   entry(entry: JournalEntry): void;
-  ended(operation: string, ending: Ending): void;
+  ended(operation: string, outcome: Outcome): void;
   /** Resolves when everything has been shown. */
   close(): Promise<void>;
 }

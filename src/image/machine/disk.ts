@@ -103,7 +103,7 @@ export async function bakeDisk({ file, cache, signal, progress, ...request }: Di
 
 async function formatOf(file: string): Promise<keyof typeof FORMATS> {
   const refuse = (message: string, fix: string) => new QuorateError('QRT-IMAGE-DISK', message, fix);
-  const format = (Object.keys(FORMATS) as (keyof typeof FORMATS)[]).find((ending) => file.endsWith(`.${ending}`));
+  const format = (Object.keys(FORMATS) as (keyof typeof FORMATS)[]).find((suffix) => file.endsWith(`.${suffix}`));
   if (!format)
     throw refuse(`${file} has no known disk format`, 'Specify a file that ends with .qcow2, .raw, .vhd or .tar.gz.');
   if (await stat(file).catch(() => null)) throw refuse(`${file} exists`, 'Specify another file, or delete this one.');

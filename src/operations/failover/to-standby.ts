@@ -171,9 +171,9 @@ async function lastSnapshot(
   { environment, spec }: Origin,
   { signal, progress }: RunContext,
 ): Promise<SnapshotManifest> {
-  return await operate(environment, 'failover', signal, async ({ lock, signal: ending }) =>
+  return await operate(environment, 'failover', signal, async ({ lock, signal: aborted }) =>
     withCluster(environment, spec, (access) =>
-      localSnapshot({ access, spec, lock, signal: ending, progress }, 'manual', 'the last one before a failover'),
+      localSnapshot({ access, spec, lock, signal: aborted, progress }, 'manual', 'the last one before a failover'),
     ),
   );
 }

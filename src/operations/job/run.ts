@@ -50,10 +50,10 @@ export async function runOperation<R>(
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
 ): Promise<R> {
   const tryVersion = versionTrial(environment);
-  const work = async ({ lock, journal, signal: ending }: Operation) => {
+  const work = async ({ lock, journal, signal: aborted }: Operation) => {
     const interrupted = await interruptedSteps(environment.store, kind, lock.token);
     return await withCluster(environment, spec, (access) =>
-      runJob({ access, spec, lock, journal, signal: ending, progress, tryVersion }, prepare, interrupted),
+      runJob({ access, spec, lock, journal, signal: aborted, progress, tryVersion }, prepare, interrupted),
     );
   };
   return await operate(environment, kind, signal, work, { wait: 0 });

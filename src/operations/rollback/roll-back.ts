@@ -31,7 +31,7 @@ export async function rollBack(
   signal: AbortSignal,
   progress: (line: string) => void,
 ): Promise<string> {
-  return await operate(environment, 'rollback', signal, async ({ lock, journal, signal: ending }) => {
+  return await operate(environment, 'rollback', signal, async ({ lock, journal, signal: aborted }) => {
     return await withCluster(environment, spec, async (access) => {
       const memory = new OpStateStore(environment.store);
       const opState = await memory.read();
@@ -46,7 +46,7 @@ export async function rollBack(
           spec,
           lock,
           journal,
-          signal: ending,
+          signal: aborted,
           progress,
           tryVersion: versionTrial(environment),
         });

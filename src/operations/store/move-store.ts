@@ -122,7 +122,7 @@ async function copyAll({ paths, name, from, here, target, location, signal, prog
   const reserve = await checkDestination({ name, from, here, target }, present);
   const operation = newOperationId('store-move');
   const lock = await OperationLock.acquire(from, { operation, signal });
-  const ending = AbortSignal.any([signal, lock.lost]);
+  const aborted = AbortSignal.any([signal, lock.lost]);
   try {
     // Another move may have emptied the store before this one got the lock.
     if (await from.get(MOVED)) throw movedError(from.location);
@@ -130,13 +130,13 @@ async function copyAll({ paths, name, from, here, target, location, signal, prog
     const isCopied = (key: string) => key !== LOCK && key !== MOVING && !isProbe(key) && !stays(key);
     const keys = (await listDocuments(from)).filter(isCopied);
     progress(`copying ${keys.length} documents from ${from.location} to ${target.location}`);
-    await each(keys, (key) => copy(from, target, key), ending);
+    await each(keys, (key) => copy(from, target, key), aborted);
     // An interrupted move may have copied documents that were deleted since.
     const wanted = new Set([...keys, MOVING]);
     await each(
       (await present()).filter((key) => isStoreKey(key) && !wanted.has(key)),
       (key) => target.erase(key),
-      ending,
+      aborted,
     );
     if (!stays(LOCK)) await handOverLease(from, target);
     const told = new Journal(target, { id: operation, kind: 'store-move', token: lock.token });

@@ -136,7 +136,7 @@ export class Canary<T> {
     const [at, pause] = [Date.now(), this.#ticksLeft * this.#intervalMs];
     const began = performance.now();
     const client = connection === 'kept' ? this.#kept : connect(address);
-    const ending = await attempt(client, {
+    const outcome = await attempt(client, {
       policy: this.policy,
       signal: this.#signal,
       connect,
@@ -145,10 +145,10 @@ export class Canary<T> {
     const ms = performance.now() - began;
     if (client !== this.#kept) await client.close();
     if (this.#signal.aborted) return;
-    const { ok, tries } = ending;
-    this.#samples.push({ number, at, ms, ok, pause, tries, error: ending.ok ? null : ending.error, proof: null });
-    if (!ending.ok) return;
-    this.#proofs.add(number, ending.receipt);
+    const { ok, tries } = outcome;
+    this.#samples.push({ number, at, ms, ok, pause, tries, error: outcome.ok ? null : outcome.error, proof: null });
+    if (!outcome.ok) return;
+    this.#proofs.add(number, outcome.receipt);
     // Prove only after an acknowledged write: while there is no leader, a proof would fail like the writes.
     this.#proving ??= this.#proofs.proveDue().finally(() => {
       this.#proving = undefined;
@@ -157,7 +157,7 @@ export class Canary<T> {
 }
 
 /** How one write ended. */
-type Ending<T> =
+type Outcome<T> =
   | { readonly ok: true; readonly receipt: T; readonly tries: number }
   | { readonly ok: false; readonly error: string; readonly tries: number };
 
@@ -170,7 +170,7 @@ interface Attempt<T> {
 }
 
 /** Writes once, with the retries and redirects of the policy. Never throws: a failure is part of the measurement. */
-async function attempt<T>(client: EngineClient, ctx: Attempt<T>): Promise<Ending<T>> {
+async function attempt<T>(client: EngineClient, ctx: Attempt<T>): Promise<Outcome<T>> {
   const { policy, signal, write } = ctx;
   const call = { deadlineMs: policy.deadlineMs, signal };
   for (let tries = 1; ; tries++) {
@@ -187,13 +187,13 @@ async function attempt<T>(client: EngineClient, ctx: Attempt<T>): Promise<Ending
   }
 }
 
-async function follow<T>(location: string | null, ctx: Attempt<T>, sent: number): Promise<Ending<T>> {
+async function follow<T>(location: string | null, ctx: Attempt<T>, sent: number): Promise<Outcome<T>> {
   const { policy, connect } = ctx;
   if (location === null || !URL.canParse(location)) return { ok: false, error: 'http-307', tries: sent };
   const leader = connect(new URL(location).origin);
   try {
-    const ending = await attempt(leader, { ...ctx, policy: { ...policy, redirects: policy.redirects - 1 } });
-    return { ...ending, tries: sent + ending.tries };
+    const outcome = await attempt(leader, { ...ctx, policy: { ...policy, redirects: policy.redirects - 1 } });
+    return { ...outcome, tries: sent + outcome.tries };
   } finally {
     await leader.close();
   }

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import repeats from '../../long/repeats.json' with { type: 'json' };
 
-const isThere = (name: string) => ['', '.ts', '.test.ts'].some((ending) => existsSync(`test/${name}${ending}`));
+const isThere = (name: string) => ['', '.ts', '.test.ts'].some((suffix) => existsSync(`test/${name}${suffix}`));
 const repeated = Object.values(repeats).flatMap(({ suites }) => suites);
 
 test.each(['docs/testing.md', 'docs/architecture.md', 'CONTRIBUTING.md'])('every test that %s names exists', (page) => {

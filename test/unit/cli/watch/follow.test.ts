@@ -26,7 +26,7 @@ async function collect(events: AsyncIterable<WatchEvent>): Promise<string[]> {
 }
 
 function describe(event: WatchEvent): string {
-  return event.type === 'entry' ? `${event.entry.step} ${event.entry.state}` : `${event.operation} ${event.ending}`;
+  return event.type === 'entry' ? `${event.entry.step} ${event.entry.state}` : `${event.operation} ${event.outcome}`;
 }
 
 test('an environment without operations has nothing to show', async () => {

@@ -41,9 +41,9 @@ const beginning = fc.oneof(
   fc.constant(''),
   fc.tuple(word, sign).map((parts) => parts.join('')),
 );
-const ending = fc.constantFrom('', '!', 'x', '"', '-', ' = 1');
+const suffix = fc.constantFrom('', '!', 'x', '"', '-', ' = 1');
 
-const parts = fc.tuple(beginning, unit, ending);
+const parts = fc.tuple(beginning, unit, suffix);
 
 /** A text of this length that repeats one unit. Made from its parts, so that a failure names those. */
 function repeated([first, middle, last]: readonly [string, string, string], length: number): string {
