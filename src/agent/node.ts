@@ -59,7 +59,7 @@ export interface Node {
   successors: readonly string[];
   /** When a redirected client last had to wait for the engine, by `performance.now()`. */
   heldClientAt?: number | undefined;
-  /** What this node heard last of its leader, while it is a follower. */
+  /** What this node heard last of its leader, while it is a non-voter. */
   followed?: Followed | undefined;
   readonly audit: AuditShipper;
   readonly shares: GivenShares;
@@ -86,7 +86,7 @@ export function briefly(node: Pick<Node, 'memory'>): { readonly deadlineMs: numb
 }
 
 /**
- * Whether the node may get traffic: it passed the trust gate, is no follower, its engine serves, and it gets what others write.
+ * Whether the node may get traffic: it passed the trust gate, is no non-voter, its engine serves, and it gets what others write.
  *
  * @param code health code of its engine; null when it does not answer
  */

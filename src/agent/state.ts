@@ -20,9 +20,9 @@ const agentState = z.object({
   listener: listenerMode,
   /** Whether the load balancer may send traffic here. Set after the trust gate, cleared before the node is removed. */
   admitted: z.boolean(),
-  /** Whether the node is a follower, which takes no traffic although it is admitted. */
+  /** Whether the node is a non-voter, which takes no traffic although it is admitted. */
   follows: z.boolean().default(false),
-  /** How many failovers to followers its data has been through. A leader with more has superseded that data. */
+  /** How many failovers to non-voters its data has been through. A leader with more has superseded that data. */
   takeovers: z.number().int().default(0),
   /** Whether the engine may hold a cluster's data. Set before it is asked to initialize or join, cleared by `wipe`. */
   used: z.boolean(),

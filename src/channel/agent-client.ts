@@ -163,7 +163,7 @@ export class AgentClient {
     await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted } });
   }
 
-  /** Admits the node as a follower, which takes no traffic. */
+  /** Admits the node as a non-voter, which takes no traffic. */
   async follow(): Promise<void> {
     await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted: true, follows: true } });
   }

@@ -4,7 +4,7 @@ import { type FailedOver, failoverJob } from '../operations/failover/to-standby.
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
-import { back, toFollowers } from './failover-followers.js';
+import { back, toNonVoters } from './failover-non-voters.js';
 import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
 
 interface Options extends DayTwoOptions {
@@ -16,7 +16,7 @@ interface Options extends DayTwoOptions {
   readonly yes: boolean;
 }
 
-/** `quorate failover ENV`: moves the cluster of ENV to the standby machines of another environment, or to its followers. */
+/** `quorate failover ENV`: moves the cluster of ENV to the standby machines of another environment, or to its non-voters. */
 export function failoverCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = new Command('failover')
     .description(
@@ -46,7 +46,7 @@ export function failoverCommand(io: CommandIO = processIO, input: ShareInput = o
     )
     .option('--yes', 'do not ask', false);
   return dayTwoOptions(command).action((name: string, options: Options) => {
-    if (options.toFollowers) return toFollowers(io, name, options);
+    if (options.toFollowers) return toNonVoters(io, name, options);
     if (options.back) return back(io, name, options);
     if (options.to !== undefined) return toStandby(io, input, name, options.to, options);
     return command.error("error: one of the options '--to <environment>', '--to-followers' and '--back' is required");

@@ -1,4 +1,4 @@
-import { FOLLOWER_SLOTS, OUTSIDE } from '../schema/index.js';
+import { NON_VOTER_SLOTS, OUTSIDE } from '../schema/index.js';
 import type { Engine } from './engine.js';
 import type { Platform } from './placement.js';
 
@@ -25,7 +25,7 @@ export interface FollowersProps {
   readonly reads?: boolean;
 }
 
-/** What decides whether a cluster can have followers. */
+/** What decides whether a cluster can have non-voters. */
 interface Cluster {
   readonly followers?: FollowersProps;
   readonly engine: Engine;
@@ -40,11 +40,11 @@ const INSTEAD =
   'over with `quorate failover ENV --to ENV2`';
 
 /**
- * The zone of each follower's slot; empty without followers.
+ * The zone of each non-voter's slot; empty without non-voters.
  *
- * @throws Error when the engine or the platform cannot have followers, or on a wrong count or zone
+ * @throws Error when the engine or the platform cannot have non-voters, or on a wrong count or zone
  */
-export function followerZonesOf({
+export function nonVoterZonesOf({
   followers,
   engine,
   platform,
@@ -55,7 +55,7 @@ export function followerZonesOf({
   if (engine.release.name !== 'openbao') {
     throw new Error(`Followers (non-voters) need OpenBao: Vault Community has no non-voters. With Vault, ${INSTEAD}`);
   }
-  if (!platform.placesFollowers) throw new Error(`This platform cannot place followers yet. Instead ${INSTEAD}`);
+  if (!platform.placesNonVoters) throw new Error(`This platform cannot place followers yet. Instead ${INSTEAD}`);
   if (standbyOf === OUTSIDE) {
     throw new Error(
       `Machines that wait for \`quorate adopt\` have no followers: add them after it, and remove standbyOf`,
@@ -76,5 +76,5 @@ export function followerZonesOf({
       `followers.count is at most nodes (${nodes}), or the cluster could not fail back; received ${count}`,
     );
   }
-  return Object.fromEntries(FOLLOWER_SLOTS.slice(0, count).map((slot, index) => [slot, zones[index % zones.length]]));
+  return Object.fromEntries(NON_VOTER_SLOTS.slice(0, count).map((slot, index) => [slot, zones[index % zones.length]]));
 }

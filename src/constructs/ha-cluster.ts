@@ -15,7 +15,7 @@ import { authMethodsOf } from './auth-method.js';
 import { autopilotOf } from './autopilot.js';
 import type { ClusterResource } from './cluster-resource.js';
 import { engineOptionsOf } from './engine-options.js';
-import { followerZonesOf } from './followers.js';
+import { nonVoterZonesOf } from './followers.js';
 import type { HaClusterProps } from './ha-cluster-props.js';
 import { hookOf } from './hook.js';
 import { imageOptions } from './image.js';
@@ -238,11 +238,11 @@ function entrySizeOf(bytes: number): number {
   );
 }
 
-/** The zone of every slot. Voters are spread over the zones of the platform that the followers do not use. */
+/** The zone of every slot. Voters are spread over the zones of the platform that the non-voters do not use. */
 function zonesOf(props: HaClusterProps): Readonly<Record<string, string>> {
   const { nodes = 3, followers, platform } = props;
   const slots = nodes === 0 && followers ? [] : slotsFor(nodes);
-  const following = followerZonesOf(props);
+  const following = nonVoterZonesOf(props);
   const first = platform.zones.filter((zone) => !followers?.zones.includes(zone));
   return { ...Object.fromEntries(slots.map((slot, index) => [slot, first[index % first.length] ?? ''])), ...following };
 }

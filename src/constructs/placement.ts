@@ -26,9 +26,9 @@ export type ImageProps = Pick<
 export interface PlacementRequest {
   readonly environment: string;
   readonly clusterName: string;
-  /** One machine each: first the voters, then the followers. */
+  /** One machine each: first the voters, then the non-voters. */
   readonly slots: readonly string[];
-  /** The zone of every slot. A platform that places its machines by it can have followers. */
+  /** The zone of every slot. A platform that places its machines by it can have non-voters. */
   readonly zones: Readonly<Record<string, string>>;
   readonly image: ImageProps;
   readonly engineVersion: string;
@@ -74,10 +74,10 @@ export interface Platform {
   /** Names of the zones. The slots are spread over them in turn. */
   readonly zones: readonly string[];
   /**
-   * Whether the platform puts every slot into the zone that the request names, which followers need.
+   * Whether the platform puts every slot into the zone that the request names, which non-voters need.
    * @internal
    */
-  readonly placesFollowers?: boolean;
+  readonly placesNonVoters?: boolean;
   /** Type of the seal of clusters whose stack names none. */
   readonly ownSeal: 'transit' | 'awskms' | 'azurekeyvault' | 'gcpckms' | 'peers';
   /** Kind of image that the machines need. */

@@ -4,7 +4,7 @@ import { issueForEngine, issueForNode, issueForReviews, issueForRole } from './i
 import type { RoleName } from './roles/role.js';
 import { type Authorities, type EnrolledIdentity, noAuthority, type Signer } from './signer.js';
 import type { WorkingStore } from './working/working-store.js';
-import { authorityCertificate, certified, followersOf, mayHaveIssuers } from './x509/authority.js';
+import { authorityCertificate, certified, chainTailOf, mayHaveIssuers } from './x509/authority.js';
 import type { SignedCertificate } from './x509/end-certificate.js';
 import type { Vouch } from './x509/issued-chain.js';
 import type { AuthorityKind, SigningAuthority } from './x509/keys.js';
@@ -103,7 +103,7 @@ export class KmsSigner implements Signer {
 
   private async authority(kind: AuthorityKind): Promise<SigningAuthority> {
     const authority = (await this.certificates())[kind];
-    return { certificate: authority.certificate, followers: followersOf(authority), ...(await this.signer(kind)) };
+    return { certificate: authority.certificate, chainTail: chainTailOf(authority), ...(await this.signer(kind)) };
   }
 
   private async signer(kind: AuthorityKind) {

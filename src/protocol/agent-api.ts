@@ -84,12 +84,12 @@ export type CeremonyRequest = z.infer<typeof ceremonyRequest>;
 export const ceremonyReply = z.object({ status: z.number(), text: z.string() }).nullable();
 export type CeremonyReply = NonNullable<z.infer<typeof ceremonyReply>>;
 
-/** What a follower has heard of its leader. Times are ISO 8601, by the follower's clock. */
+/** What a non-voter has heard of its leader. Times are ISO 8601, by the non-voter's clock. */
 export const followed = z.object({
   /** The newest committed entry of the leader's log, and when it was asked for. */
   leader_index: z.number(),
   heard_at: z.string(),
-  /** The follower has everything that was committed before this time; null while no such time is known. */
+  /** The non-voter has everything that was committed before this time; null while no such time is known. */
   complete_at: z.string().nullable(),
 });
 export type Followed = z.infer<typeof followed>;
@@ -132,10 +132,10 @@ export const agentStatus = z.object({
   peer_seal: peerSealStatus.optional(),
   listener: listenerMode,
   admitted: z.boolean(),
-  /** Set on a follower that has passed the trust gate: it is admitted, and takes no traffic. */
+  /** Set on a non-voter that has passed the trust gate: it is admitted, and takes no traffic. */
   follows: z.literal(true).optional(),
   followed: followed.optional(),
-  /** How many failovers to followers the node's data has been through; left out for none. */
+  /** How many failovers to non-voters the node's data has been through; left out for none. */
   takeovers: z.number().int().optional(),
   /** Set while the engine runs in that {@link recoveryMode}. */
   recovery: z.literal('apart').optional(),
@@ -189,13 +189,13 @@ export type PluginList = z.infer<typeof pluginList>;
 /**
  * `PUT /v1/recovery`: `halted` stops the engine and keeps it stopped; `raw` runs it in recovery mode, where it serves
  * only its storage; `alone` makes it forget every other member at its next start; `off` starts it normally.
- * `apart` is `alone` without a cluster port, and with {@link RAFT_KEYS_PATH}: the first half of a failover to a follower.
+ * `apart` is `alone` without a cluster port, and with {@link RAFT_KEYS_PATH}: the first half of a failover to a non-voter.
  */
 export const recoveryMode = z.enum(['off', 'halted', 'raw', 'alone', 'apart']);
 export type RecoveryMode = z.infer<typeof recoveryMode>;
 export const recoveryRequest = z.object({ mode: recoveryMode, takeovers: z.number().int().optional() });
 
-/** `PUT /v1/admitted`: whether the node may get traffic. Until then `/ready` says no, as it does on a follower. */
+/** `PUT /v1/admitted`: whether the node may get traffic. Until then `/ready` says no, as it does on a non-voter. */
 export const admission = z.object({ admitted: z.boolean(), follows: z.boolean().default(false) });
 
 /** `PUT /v1/successors`: addresses of nodes with another engine, one of which leads next. */

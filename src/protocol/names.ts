@@ -16,11 +16,11 @@ export const OUTSIDE = 'outside';
 export const machineId = z.string().regex(/^[a-z]+-[0-9a-z]{8}$/, 'a machine id is <slot>-<8 letters or digits>');
 
 /** Slots of the secondary site, whose nodes follow the voters in the slots `a` to `g`. */
-export const FOLLOWER_SLOTS: readonly string[] = [...'abcdefg'].map((letter) => `f${letter}`);
+export const NON_VOTER_SLOTS: readonly string[] = [...'abcdefg'].map((letter) => `f${letter}`);
 
 /** Whether this slot, or the node with this id, is in the secondary site. */
 export function isSecondary(slotOrId: string): boolean {
-  return FOLLOWER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
+  return NON_VOTER_SLOTS.includes(slotOrId.split('-')[0] ?? '');
 }
 
 /** Whether any of these slots, or of the nodes with these ids, is in the secondary site. */

@@ -40,7 +40,7 @@ interface Request {
  * @param returnTo the return to an older version that an operator asked for; the apply carries it out
  * @param holders the people who get the shares of a new cluster; null when no person does
  * @param voters null while the cluster is converged, or does not exist
- * @param secondLeads whether the followers have taken the cluster over
+ * @param secondLeads whether the non-voters have taken the cluster over
  *
  * @returns whether there is anything to do
  */
@@ -154,7 +154,7 @@ function hostsOf({ hosts }: Context['config']): ClusterSpec['hosts'] {
 function restartsFor(prior: StateOf<ClusterAttributes>, config: Context['config']): boolean | undefined {
   const { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options } = config;
   const changed = { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options };
-  // Only followers restart for their reads, which `quorate plan` shows.
+  // Only non-voters restart for their reads, which `quorate plan` shows.
   if (!isWhollyKnown(changed) || (prior.follower_reads ?? null) !== config.follower_reads) return undefined;
   const [before, after] = [prior, { ...prior, ...changed } as ClusterSpec].map((spec) =>
     readAtStart(runtimeConfigurationOf(spec)),

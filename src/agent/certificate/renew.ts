@@ -27,7 +27,7 @@ async function renew(node: Node): Promise<X509Certificate> {
       .withToken(client_token)
       .write(`${RENEWAL_MOUNT}/sign/${identity.machine_id}`, { csr, common_name: identity.machine_id, ...names });
     const issuer = String(data?.['issuing_ca']).trim();
-    const issued = [String(data?.['certificate']).trim(), issuer, ...followers(present, issuer)]
+    const issued = [String(data?.['certificate']).trim(), issuer, ...chainTail(present, issuer)]
       .join('\n')
       .concat('\n');
     const parsed = assertUsable(issued, ca, home.tls.key);
@@ -39,7 +39,7 @@ async function renew(node: Node): Promise<X509Certificate> {
 }
 
 /** The CA certificates above the issuer, taken from the current chain; their root may be the customer's own. */
-function followers(present: string, issuer: string): string[] {
+function chainTail(present: string, issuer: string): string[] {
   const [, ...came] = certificatesIn(present);
   const under = new X509Certificate(issuer);
   const first = came.findIndex((one) => under.checkIssued(one) && under.verify(one.publicKey));

@@ -13,7 +13,7 @@ const ANSWER_MS = 2_000;
 
 const answer = z.object({ takeovers: z.number() });
 
-/** Whether this node holds data of a cluster that has followers, and may run with it. */
+/** Whether this node holds data of a cluster that has non-voters, and may run with it. */
 function isConcerned(node: Node): boolean {
   const { configuration, used, left, recovery } = node.memory.get();
   return (
@@ -47,7 +47,7 @@ async function leadsAt(node: Node, url: string): Promise<boolean> {
 }
 
 /**
- * Keeps the engine stopped permanently if a follower has taken the cluster over since this node joined. The former voters
+ * Keeps the engine stopped permanently if a non-voter has taken the cluster over since this node joined. The former voters
  * are a quorum among themselves: they would serve old data, and revoke leases that the cluster has renewed.
  */
 export async function haltIfSuperseded(node: Node): Promise<void> {
@@ -117,7 +117,7 @@ class LeaderNotes {
   }
 }
 
-/** Looks at the other members every second, for as long as the agent runs. Does nothing in a cluster without followers. */
+/** Looks at the other members every second, for as long as the agent runs. Does nothing in a cluster without non-voters. */
 export function keepWatchingSites(node: Node): void {
   const notes = new LeaderNotes(node);
   for (const work of [() => notes.poll(), () => haltIfSuperseded(node)]) {

@@ -89,9 +89,9 @@ function balancer(report: StatusReport, paint: Paint): string[] {
   if (!load_balancer || report.virtual_ip) return [];
   const { address, port = PORTS.api, failing_open, targets } = load_balancer;
   const colours = { healthy: 'green', unhealthy: 'red', draining: 'yellow' } as const;
-  const followers = report.nodes.filter(({ follower }) => follower).map(({ id }) => id);
+  const nonVoters = report.nodes.filter(({ follower }) => follower).map(({ id }) => id);
   const shown = targets
-    .filter(({ id, state }) => state !== 'unhealthy' || !followers.includes(id))
+    .filter(({ id, state }) => state !== 'unhealthy' || !nonVoters.includes(id))
     .map(({ id, state }) => `${id} ${paint(colours[state], state)}`)
     .join(', ');
   const open = failing_open && !isWaiting(report) ? ` ${paint('red', 'FAILING OPEN')}` : '';

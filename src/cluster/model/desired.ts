@@ -1,6 +1,6 @@
 import type { AutopilotSettings, EngineRelease, SealType } from '../../schema/index.js';
 
-/** A machine that Terraform made and wants to be a member. Its slot tells whether it votes (`isFollower`). */
+/** A machine that Terraform made and wants to be a member. Its slot tells whether it votes (`isNonVoter`). */
 export interface DesiredNode {
   /** Machine id and raft node_id; never used again. */
   readonly id: string;

@@ -105,7 +105,7 @@ export interface NodeReport {
   readonly enrolled: boolean;
   readonly listener: ListenerMode;
   readonly admitted: boolean;
-  /** Whether it is admitted as a follower, and so takes no traffic. @default false */
+  /** Whether it is admitted as a non-voter, and so takes no traffic. @default false */
   readonly follows?: boolean;
   readonly release: EngineRelease | null;
   readonly process: 'running' | 'stopped' | 'backing-off';

@@ -69,22 +69,22 @@ export interface RecoveryRecord {
   };
 }
 
-/** A failover to a follower. */
+/** A failover to a non-voter. */
 export interface TakeoverRecord {
   /** `user@host` of the operator. */
   readonly by: string;
   /** ISO 8601. */
   readonly since: string;
-  /** The follower whose data the cluster continues with. */
+  /** The non-voter whose data the cluster continues with. */
   readonly node: string;
   /** 1 for the first failover of this cluster. */
   readonly number: number;
   /**
-   * `apart`: the follower leads alone, and the key of its cluster port is deleted. `done`: it serves. `abandoned`: it was
+   * `apart`: the non-voter leads alone, and the key of its cluster port is deleted. `done`: it serves. `abandoned`: it was
    * lost before that.
    */
   readonly state: 'chosen' | 'apart' | 'done' | 'abandoned';
-  /** The follower's last entry, how many more the leader was heard to have, and until when nothing is missing. */
+  /** The non-voter's last entry, how many more the leader was heard to have, and until when nothing is missing. */
   readonly loss: { readonly index: number; readonly entries: number; readonly completeAt: string | null };
 }
 
@@ -167,7 +167,7 @@ export interface OperationState {
   readonly secondLeads: boolean;
   /** Nodes that may have data from before a failover. Nothing that they say counts until they are wiped. */
   readonly stale: readonly string[];
-  /** The last failover to a follower. */
+  /** The last failover to a non-voter. */
   readonly takeover: TakeoverRecord | null;
   /** Snapshots on former members for which no member has disk space. The next plan asks to delete them (law 18). */
   readonly strandedSnapshots: readonly string[];
@@ -243,7 +243,7 @@ export function hasLeft(opState: OperationState, id: string): boolean {
   return removeAskedAt !== null && absentSince !== null;
 }
 
-/** Whether a failover to a follower has begun, and that follower does not serve yet. */
+/** Whether a failover to a non-voter has begun, and that non-voter does not serve yet. */
 export function isTakingOver({ takeover }: OperationState): boolean {
   return takeover?.state === 'chosen' || takeover?.state === 'apart';
 }

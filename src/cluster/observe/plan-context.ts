@@ -178,7 +178,7 @@ export async function leaderAddress(context: Pick<StepContext, 'access' | 'spec'
   return found || (await activeAddress(context));
 }
 
-/** Whether a node is fully back: it is live and admitted, and votes unless it is a follower. */
+/** Whether a node is fully back: it is live and admitted, and votes unless it is a non-voter. */
 export function isBack({ observed, voters, following, live }: PlanContext, id: string): boolean {
   const report = observed.nodes.find((node) => node.id === id)?.report;
   return report?.admitted === true && (voters.includes(id) || following.includes(id)) && live.has(id);

@@ -1,7 +1,7 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import {
   type Desired,
-  isFollower,
+  isNonVoter,
   NO_NODE_RECORD,
   type NodeRecord,
   type Observed,
@@ -41,7 +41,7 @@ export interface PlanContext {
   readonly live: ReadonlySet<string>;
   /** Members that are not wanted, in the order of the Raft configuration. */
   readonly retirees: readonly string[];
-  /** Members that are not wanted, and followers that vote: none of them may keep a vote, or lead. */
+  /** Members that are not wanted, and `non-voters` that vote: none of them may keep a vote, or lead. */
   readonly outgoing: readonly string[];
   readonly leader: string | null;
   readonly rollingBack: boolean;
@@ -69,8 +69,8 @@ export function planContextOf(
   const back = wayBackOf(desired, observed, established);
   const ids = (back.kind === 'open' ? back.nodes : asked).filter((id) => !isStale(id));
   const voting = votingOf(ids, opState);
-  // While Vault leads a move to OpenBao, it would give followers a vote: they join when OpenBao is the leader.
-  const following = capabilities.nonVoters ? ids.filter((id) => isFollower(id, opState)) : [];
+  // While Vault leads a move to OpenBao, it would give non-voters a vote: they join when OpenBao is the leader.
+  const following = capabilities.nonVoters ? ids.filter((id) => isNonVoter(id, opState)) : [];
   const wanted = [...voting, ...following];
   return {
     desired,
@@ -132,7 +132,7 @@ function presumablyEstablished(
 ): readonly string[] {
   const admitted = observed.nodes.filter(({ report }) => report?.admitted === true).map(idOf);
   return servers
-    .filter(({ id, voter }) => voter || (isFollower(id, observed.opState) && admitted.includes(id)))
+    .filter(({ id, voter }) => voter || (isNonVoter(id, observed.opState) && admitted.includes(id)))
     .map(idOf)
     .filter((id) => !asked.includes(id) || admitted.includes(id));
 }

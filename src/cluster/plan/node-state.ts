@@ -1,5 +1,5 @@
 import { SERVING_CODES } from '../../schema/index.js';
-import { isFollower, type Observed, type ObservedNode, quorumOf } from '../model/index.js';
+import { isNonVoter, type Observed, type ObservedNode, quorumOf } from '../model/index.js';
 import { standsStill } from '../node-faults.js';
 
 /** Whether the node's own agent shows a running, unsealed engine of this cluster that serves and gets its log. */
@@ -65,7 +65,7 @@ export function unseenVoters({ nodes, opState }: Observed): readonly string[] {
   const usable = nodes.filter(hasUsableData);
   const voters = opState.lastServers.filter(({ voter }) => voter).map(({ id }) => id);
   const failed = opState.lastServers
-    .filter(({ id, voter }) => !voter && !isFollower(id, opState) && !usable.some((node) => node.id === id))
+    .filter(({ id, voter }) => !voter && !isNonVoter(id, opState) && !usable.some((node) => node.id === id))
     .map(({ id }) => id);
   const open = usable.filter(({ id, report }) => voters.includes(id) && report?.sealed === false).length;
   return open >= quorumOf(voters.length) && open < quorumOf(voters.length + failed.length) ? failed : [];

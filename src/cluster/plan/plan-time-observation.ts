@@ -2,7 +2,7 @@ import type { EngineName, SealType } from '../../schema/index.js';
 import {
   type Desired,
   type DowngradeRecord,
-  isFollower,
+  isNonVoter,
   type MachineState,
   NO_OP_STATE,
   type NodeReport,
@@ -100,7 +100,7 @@ export function presumedObservation(
   }
   const alive = prior.filter(({ slot, machine }) => machine === 'running' || kept.has(oldId(slot)));
   const { secondLeads = false } = settings;
-  const voters = prior.filter(({ slot }) => !isFollower(slot, { secondLeads }));
+  const voters = prior.filter(({ slot }) => !isNonVoter(slot, { secondLeads }));
   const leading = alive.find((member) => voters.includes(member));
   const active = oldId(leading?.slot ?? '');
   const ids = prior.map(({ slot }) => oldId(slot));
@@ -143,7 +143,7 @@ function priorNode(
     ...emptyReport(settings),
     listener: 'public',
     admitted: true,
-    follows: isFollower(slot, { secondLeads: settings.secondLeads ?? false }),
+    follows: isNonVoter(slot, { secondLeads: settings.secondLeads ?? false }),
     release: { name: settings.engineBefore, version },
     healthCode: id === active ? 200 : 429,
     initialized: true,

@@ -1,6 +1,6 @@
 import type { EngineCapabilities } from '../../engine/index.js';
 import { describeForeseen, type MembershipStep } from '../../schema/index.js';
-import { isFollower, isMutating, type Plan, type PlannedStep, type PlanProblem } from '../model/index.js';
+import { isMutating, isNonVoter, type Plan, type PlannedStep, type PlanProblem } from '../model/index.js';
 import { plan } from './plan.js';
 import {
   desiredObservation,
@@ -52,7 +52,7 @@ export function planAtPlanTime(
 /** New machines get another seal before they vote; they restart as voters only for a new key of a peer seal. */
 function restartsVoter(step: PlannedStep['step'], secondLeads: boolean): boolean {
   const restarts = step.type === 'restart' || (step.type === 'migrate-seal' && step.node.endsWith(oldId('')));
-  return restarts && !isFollower(step.node, { secondLeads });
+  return restarts && !isNonVoter(step.node, { secondLeads });
 }
 
 /**

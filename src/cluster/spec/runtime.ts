@@ -34,7 +34,7 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
 }
 
 /**
- * The runtime configuration of one node. Only followers in the secondary site may answer reads in the leader's stead: those
+ * The runtime configuration of one node. Only non-voters in the secondary site may answer reads in the leader's stead: those
  * in the primary site are about to take traffic again, and would have to restart for it.
  */
 export function nodeConfigurationOf(

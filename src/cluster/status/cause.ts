@@ -47,7 +47,7 @@ function takingOver({ environment }: ClusterSpec): Problem {
   };
 }
 
-/** No voter answers with data, and a follower does. */
+/** No voter answers with data, and a non-voter does. */
 function lostSite(
   { environment }: ClusterSpec,
   { cluster, nodes: observed, opState }: Observed,

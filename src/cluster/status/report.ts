@@ -14,8 +14,8 @@ import {
 import type { MachineView } from '../access.js';
 import {
   hasLeft,
-  isFollower,
   isMutating,
+  isNonVoter,
   type JoiningRecord,
   quorumOf,
   toleranceInHosts,
@@ -206,7 +206,7 @@ function nodesOf(observation: Observation, voters: ReadonlySet<string>): StatusR
       image: node.machine.image,
       state: stateOf(node, hasLeft(observation.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
       voter: voters.has(node.machine.id),
-      ...(isFollower(node.machine.id, observation.observed.opState) && { follower: true as const }),
+      ...(isNonVoter(node.machine.id, observation.observed.opState) && { follower: true as const }),
       applied_index: index,
       lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     };

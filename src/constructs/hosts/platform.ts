@@ -31,7 +31,7 @@ export class HostsPlatform implements Platform {
   /** @internal */
   readonly imageRecipe: string | undefined;
   /** @internal */
-  readonly placesFollowers = true;
+  readonly placesNonVoters = true;
   readonly zones: readonly string[];
   readonly architecture: 'amd64' | 'arm64';
   /** @internal */
@@ -64,8 +64,8 @@ export class HostsPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
-    const followerZones = slots.filter(isSecondary).map((slot) => request.zones[slot]);
-    const hosts = this.#hosts.map((host) => ({ ...host, follower: followerZones.includes(host.zone) }));
+    const nonVoterZones = slots.filter(isSecondary).map((slot) => request.zones[slot]);
+    const hosts = this.#hosts.map((host) => ({ ...host, follower: nonVoterZones.includes(host.zone) }));
     if (hasSecondary(slots)) assertBothSitesFit(hosts, slots);
     else assertFit(hosts, slots);
     if (this.#isServices) assertServicesFit(request);
@@ -171,7 +171,7 @@ function assertFit(hosts: readonly PlacedHost[], slots: readonly string[]): void
   }
 }
 
-/** @throws Error unless the zones of the followers have one host per follower, and all others one per voter */
+/** @throws Error unless the zones of the non-voters have one host per non-voter, and all others one per voter */
 function assertBothSitesFit(hosts: readonly PlacedHost[], slots: readonly string[]): void {
   const single = hosts.find(({ nodeAddresses }) => nodeAddresses.length === 1);
   if (single) throw new Error(`With followers every host needs two nodeAddresses, and ${single.address} has one`);

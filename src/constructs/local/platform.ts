@@ -98,7 +98,7 @@ export interface LocalPlatformProps {
 export class LocalPlatform implements Platform {
   readonly ownSeal = 'transit';
   /** @internal */
-  readonly placesFollowers = true;
+  readonly placesNonVoters = true;
   readonly zones: readonly string[];
   readonly imageForm: 'process' | 'machine';
   readonly architecture: 'amd64' | 'arm64';

@@ -16,7 +16,7 @@ export class MachinesPlatform implements Platform {
   /** @internal */
   readonly imageRecipe = STOCK_RECIPE;
   /** @internal */
-  readonly placesFollowers = true;
+  readonly placesNonVoters = true;
   readonly architecture: 'amd64' | 'arm64';
   readonly zones: readonly string[];
   readonly #access: Access;

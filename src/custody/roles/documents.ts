@@ -144,7 +144,7 @@ const operatorRules: PolicyRules = {
   'sys/rotate': ['update', 'sudo'],
 };
 
-/** Deletes the key of the cluster port. The path exists only for a moment, on a follower that takes the cluster over. */
+/** Deletes the key of the cluster port. The path exists only for a moment, on a non-voter that takes the cluster over. */
 const failoverRules: PolicyRules = { [RAFT_KEYS_PATH]: ['delete', 'sudo'] };
 
 /**
@@ -164,7 +164,7 @@ interface ConfigurableNames {
   readonly auth_methods: readonly string[];
   /** Those of the image, which it may register. @default none */
   readonly plugins?: readonly CataloguePlugin[];
-  /** Whether the stack has followers. @default false */
+  /** Whether the stack has non-voters. @default false */
   readonly followers?: boolean;
 }
 

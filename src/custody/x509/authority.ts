@@ -95,7 +95,7 @@ function pemsIn(text: string): string[] {
 }
 
 /** Certificates that are delivered with each certificate that this CA signs. */
-export function followersOf({ certificate, chain, anchor }: AuthorityCertificate): string {
+export function chainTailOf({ certificate, chain, anchor }: AuthorityCertificate): string {
   return anchor === null ? '' : `${certificate}${chain}`;
 }
 
@@ -106,7 +106,7 @@ export function fingerprintOf(certificate: string): string {
 
 /** Loads a CA from the credential store, ready to sign. */
 export async function opened({ key, ...authority }: StoredAuthority): Promise<SigningAuthority> {
-  return { certificate: authority.certificate, followers: followersOf(authority), keys: await importKeyPair(key) };
+  return { certificate: authority.certificate, chainTail: chainTailOf(authority), keys: await importKeyPair(key) };
 }
 
 /** A self-signed certificate with its key. PEM. */

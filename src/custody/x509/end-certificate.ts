@@ -29,7 +29,7 @@ interface CertificateProfile {
 }
 
 export async function signCertificate(
-  { certificate: issuing, followers = '', keys: signer, crypto }: SigningAuthority,
+  { certificate: issuing, chainTail = '', keys: signer, crypto }: SigningAuthority,
   publicKey: webcrypto.CryptoKey,
   profile: CertificateProfile,
   now: number,
@@ -70,7 +70,7 @@ export async function signCertificate(
     crypto,
   );
   return {
-    certificate: `${certificate.toString('pem')}\n${profile.issuerFor ? '' : followers}`,
+    certificate: `${certificate.toString('pem')}\n${profile.issuerFor ? '' : chainTail}`,
     serial,
     not_before: notBefore.toISOString(),
     not_after: notAfter.toISOString(),

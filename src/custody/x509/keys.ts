@@ -72,7 +72,7 @@ export interface SigningAuthority {
    * Certificates (PEM) to deliver with each signed one, so that clients which know only the root can verify it.
    * @default '': the CA is a root itself
    */
-  readonly followers?: string;
+  readonly chainTail?: string;
   readonly keys: KeyPair;
   readonly crypto?: webcrypto.Crypto;
 }

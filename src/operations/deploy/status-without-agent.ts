@@ -1,6 +1,6 @@
 import {
   type ClusterSpec,
-  isFollower,
+  isNonVoter,
   type MachineView,
   NO_OP_STATE,
   nodeConfigurationOf,
@@ -45,7 +45,7 @@ export async function statusFromOutside(
     listener: 'public',
     // The load balancer's health check asks the agent whether the node is admitted.
     admitted: target !== 'unhealthy',
-    ...(isFollower(id, opState) && target !== 'healthy' && { admitted: true, follows: true }),
+    ...(isNonVoter(id, opState) && target !== 'healthy' && { admitted: true, follows: true }),
     snapshots: null,
     audit: null,
     faults: [],

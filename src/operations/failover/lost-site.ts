@@ -1,5 +1,5 @@
 import {
-  isFollower,
+  isNonVoter,
   isProvenDead,
   list,
   type ObservedNode,
@@ -15,15 +15,15 @@ export interface LostSite extends Pick<TakeoverRecord, 'node' | 'number' | 'loss
   readonly stale: readonly string[];
 }
 
-/** Followers ask the leader every second and wait a second for it: one that was heard within this time still is the leader. */
+/** Non-voters ask the leader every second and wait a second for it: one that was heard within this time still is the leader. */
 export const HEARD_MS = 4_000;
 
 /**
- * Proves as far as possible that the leading site serves no more, and chooses the follower with the newest log. Pure.
+ * Proves as far as possible that the leading site serves no more, and chooses the non-voter with the newest log. Pure.
  *
  * @param statuses of the agents that answer, by id
  * @param declaredLost nodes that do not run any more, as the operator says (law 9)
- * @throws QuorateError `QRT-NO-FOLLOWERS`, `QRT-FAILOVER-ALIVE` while a leader answers the operator or a follower,
+ * @throws QuorateError `QRT-NO-FOLLOWERS`, `QRT-FAILOVER-ALIVE` while a leader answers the operator or a non-voter,
  * `QRT-QUORUM-THERE`, `QRT-NODE-UNREACHABLE` while a voter is neither off nor declared lost, `QRT-NO-SURVIVOR`
  */
 export function lostSite(
@@ -33,14 +33,14 @@ export function lostSite(
 ): LostSite {
   const { observed, opState, desired } = planContext;
   const { environment } = desired;
-  const followers = observed.nodes.filter(({ id }) => isFollower(id, opState));
-  if (!desired.nodes.some(({ id }) => isFollower(id, opState))) throw noFollowers(environment);
+  const nonVoters = observed.nodes.filter(({ id }) => isNonVoter(id, opState));
+  if (!desired.nodes.some(({ id }) => isNonVoter(id, opState))) throw noNonVoters(environment);
   assertSilent(planContext, statuses);
-  const voters = observed.nodes.filter((node) => !followers.includes(node));
+  const voters = observed.nodes.filter((node) => !nonVoters.includes(node));
   assertDown(planContext, voters, declaredLost);
   const indexOf = ({ report }: ObservedNode) => report?.appliedIndex ?? 0;
   const isWanted = ({ id }: ObservedNode) => Number(planContext.wanted.includes(id));
-  const [newest] = followers
+  const [newest] = nonVoters
     .filter((node) => node.report?.follows === true && node.report.sealed === false && indexOf(node) > 0)
     .sort((a, b) => indexOf(b) - indexOf(a) || isWanted(b) - isWanted(a));
   if (newest === undefined) throw noSurvivor(environment);
@@ -71,7 +71,7 @@ export function lossInWords({
   ].join('\n');
 }
 
-/** The followers that have heard a leader just now, by their own clocks. */
+/** The non-voters that have heard a leader just now, by their own clocks. */
 export function hearingALeader(statuses: ReadonlyMap<string, AgentStatus>): readonly string[] {
   const hears = ({ followed, agent }: AgentStatus) =>
     followed !== undefined && Date.parse(agent.time) - Date.parse(followed.heard_at) < HEARD_MS;
@@ -122,7 +122,7 @@ function assertDown(planContext: PlanContext, voters: readonly ObservedNode[], d
   );
 }
 
-function noFollowers(environment: string): QuorateError {
+function noNonVoters(environment: string): QuorateError {
   return new QuorateError(
     'QRT-NO-FOLLOWERS',
     `the stack of ${environment} has no followers`,

@@ -41,7 +41,7 @@ export async function followLogs(
   const pause = (ms: number) => delay(ms, undefined, { signal }).catch(() => undefined);
   const { client, ids } = await selected(environment, node);
   let listed = ids;
-  const followers = new Map<string, Promise<void>>();
+  const tails = new Map<string, Promise<void>>();
   const follow = async (id: string) => {
     const log = new NodeLog(client, id, request);
     let last: Reading | undefined;
@@ -50,14 +50,14 @@ export async function followLogs(
       await pause(last.from === 'agent' ? AGENT_POLL_MS : PLATFORM_POLL_MS);
     }
     if (!signal.aborted) request.onNotice(`${id}: its machine was removed`);
-    followers.delete(id);
+    tails.delete(id);
   };
   while (!signal.aborted) {
-    for (const id of listed) if (!followers.has(id)) followers.set(id, follow(id));
+    for (const id of listed) if (!tails.has(id)) tails.set(id, follow(id));
     await pause(PLATFORM_POLL_MS);
     if (!signal.aborted) listed = await matching(client, node).catch(() => listed);
   }
-  await Promise.all(followers.values());
+  await Promise.all(tails.values());
 }
 
 /** Reads once. A notice is repeated only when the situation has changed since the last read. */

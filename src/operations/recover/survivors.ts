@@ -1,6 +1,6 @@
 import {
   hasUsableData,
-  isFollower,
+  isNonVoter,
   list,
   type PlanContext,
   quorumOf,
@@ -43,7 +43,7 @@ export function lostQuorum(planContext: PlanContext, declaredLost: readonly stri
   if (leader !== null || voting.length >= quorum) throw stillThere(planContext, voting.length, quorum);
   // Autopilot may have promoted other joiners too after the membership was last read.
   const isOutdated = givenUp.length > 0 || promoted.length > 0;
-  const members = opState.lastServers.filter(({ id }) => !isFollower(id, opState)).map(({ id }) => id);
+  const members = opState.lastServers.filter(({ id }) => !isNonVoter(id, opState)).map(({ id }) => id);
   const survivors = isOutdated ? usable.filter(({ id }) => members.includes(id)) : voting;
   const lost = voters.filter((id) => !holders.some((node) => node.id === id));
   const unclear = lost.filter(
@@ -60,11 +60,11 @@ export function lostQuorum(planContext: PlanContext, declaredLost: readonly stri
     .filter(({ report }) => report?.appliedIndex != null)
     .sort((a, b) => (b.report?.appliedIndex ?? 0) - (a.report?.appliedIndex ?? 0));
   if (newest === undefined) {
-    const orFollowers = planContext.following.length > 0 ? `run quorate failover ${environment} --to-followers, ` : '';
+    const orNonVoters = planContext.following.length > 0 ? `run quorate failover ${environment} --to-followers, ` : '';
     throw new QuorateError(
       'QRT-NO-SURVIVOR',
       `none of ${list(voters)} has an unsealed engine that reports its log index`,
-      `Unseal what is left (quorate unseal ${environment}), ${orFollowers}or restore a snapshot: quorate restore ${environment} --snapshot latest.`,
+      `Unseal what is left (quorate unseal ${environment}), ${orNonVoters}or restore a snapshot: quorate restore ${environment} --snapshot latest.`,
     );
   }
   const others = holders.filter(({ id }) => id !== newest.id).map(({ id }) => id);

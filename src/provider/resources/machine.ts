@@ -1,4 +1,4 @@
-import { isFollower, OpStateStore, readSpec } from '../../cluster/index.js';
+import { isNonVoter, OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
 import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
 import { concludeDissolution, isInitializing } from '../../operations/destroy/dissolve.js';
@@ -109,7 +109,7 @@ async function isWorthStarting(environment: Environment, id: string): Promise<bo
 async function isOutage({ driver, store }: Environment): Promise<boolean> {
   const opState = await new OpStateStore(store).read();
   const members = Object.values((await readSpec(store))?.members ?? {}).filter(
-    ({ slot }) => !isFollower(slot, opState),
+    ({ slot }) => !isNonVoter(slot, opState),
   );
   const states = await Promise.all(members.map(({ machine_id }) => driver.state(machine_id)));
   return states.filter((state) => state === 'stopped' || state === 'gone').length > members.length / 2;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Environment } from '../../environment/index.js';
-import { FOLLOWER_SLOTS, isSecondary } from '../../schema/index.js';
+import { isSecondary, NON_VOTER_SLOTS } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { isKnownAs } from '../protocol/index.js';
@@ -68,10 +68,10 @@ export function assignSlots(
   recorded: readonly SlotHolder[],
   running: readonly SlotHolder[],
 ): Record<string, string> {
-  const assigned = [false, true].flatMap((follower) => {
-    const here = ({ slot }: SlotHolder) => isSecondary(slot) === follower;
-    const own = hosts.filter((host) => host.follower === follower);
-    return assignInSite(own, follower ? FOLLOWER_SLOTS : VOTER_SLOTS, recorded.filter(here), running.filter(here));
+  const assigned = [false, true].flatMap((nonVoter) => {
+    const here = ({ slot }: SlotHolder) => isSecondary(slot) === nonVoter;
+    const own = hosts.filter((host) => host.follower === nonVoter);
+    return assignInSite(own, nonVoter ? NON_VOTER_SLOTS : VOTER_SLOTS, recorded.filter(here), running.filter(here));
   });
   return Object.fromEntries(assigned);
 }

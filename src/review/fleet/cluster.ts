@@ -49,7 +49,7 @@ export function fleetCluster(item: FleetItem): FleetCluster | undefined {
 function membersOf(values: unknown, unknown: unknown): Members | null {
   const members = field(values, 'members');
   if (markOf(unknown, 'members') === true || !isRecord(members)) return null;
-  // Only one site votes. Only a cluster that its followers have taken over can be without a first one.
+  // Only one site votes. Only a cluster that its non-voters have taken over can be without a first one.
   const secondLeads = field(values, 'second_leads') === true;
   const voting = Object.keys(members).filter((slot) => isSecondary(slot) === secondLeads);
   return new Map((voting.length > 0 ? voting : Object.keys(members)).map((slot) => [slot, memberOf(members, slot)]));

@@ -97,8 +97,8 @@ function distinct(map: unknown, attribute: string, keys = keysOf(map)): string[]
 const members: Judge = ({ before, after }) => {
   if (!isRecord(before) || !isRecord(after)) return null;
   const shapeOf = (map: unknown) => {
-    const followers = keysOf(map).filter(isSecondary).length;
-    return { nodes: keysOf(map).length - followers, followers, zones: distinct(map, 'zone').join(', ') };
+    const nonVoters = keysOf(map).filter(isSecondary).length;
+    return { nodes: keysOf(map).length - nonVoters, followers: nonVoters, zones: distinct(map, 'zone').join(', ') };
   };
   const [had, has] = [shapeOf(before), shapeOf(after)];
   const counts = (['nodes', 'followers'] as const).filter((name) => had[name] !== has[name]);

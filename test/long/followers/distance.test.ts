@@ -41,10 +41,10 @@ describe('80 ms between the sites', () => {
     onTestFinished(() => sites.remove());
     const { lab, access } = sites;
     await lab.deploy();
-    const [follower = { id: '', address: '' }] = (await sites.nodes()).second;
-    const relay = await relayTo(follower.address);
+    const [nonVoter = { id: '', address: '' }] = (await sites.nodes()).second;
+    const relay = await relayTo(nonVoter.address);
     // Its connections are made again, now through the relay.
-    await killEngine(access, follower.id);
+    await killEngine(access, nonVoter.id);
     await until('the log goes through the relay', async () => relay.bytes > 0 || { not: 'yet' });
     await sites.expectLedBy('first');
 
@@ -62,7 +62,7 @@ describe('80 ms between the sites', () => {
     expect(await leaders.stop()).toHaveLength(1);
     const [near, far] = [median(times.near), median(times.far)];
     await annotate(`median write ${near} ms near, ${far} ms far`);
-    // A write that waited for the follower would take 80 ms more.
+    // A write that waited for the non-voter would take 80 ms more.
     expect(far - near).toBeLessThan(ONE_WAY_MS);
 
     const { leader } = await lab.status();

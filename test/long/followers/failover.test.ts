@@ -3,7 +3,7 @@ import { idsOf, refusedWith, Sites } from '../../support/followers/sites.js';
 import { MOUNT } from '../../support/labs/lab-access.js';
 import { until } from '../../support/until.js';
 
-describe('one voter and one follower', () => {
+describe('one voter and one non-voter', () => {
   let sites: Sites;
 
   beforeAll(async () => {
@@ -12,11 +12,11 @@ describe('one voter and one follower', () => {
   });
   afterAll(() => sites.remove());
 
-  test('the follower takes over with id, secrets and tokens; the voter is refused, wiped, and leads again', async () => {
+  test('the non-voter takes over with id, secrets and tokens; the voter is refused, wiped, and leads again', async () => {
     const { lab, access } = sites;
     const { cluster_id, load_balancer } = await sites.expectLedBy('first');
     const { first, second } = await sites.nodes();
-    const [voter = '', follower = ''] = [...first, ...second].map(({ id }) => id);
+    const [voter = '', nonVoter = ''] = [...first, ...second].map(({ id }) => id);
     const balancer = load_balancer?.address ?? '';
     expect(await sites.failover('--to-followers', '--yes')).toMatchObject(refusedWith('QRT-FAILOVER-ALIVE'));
     await access.prepareMount(balancer);
@@ -24,14 +24,14 @@ describe('one voter and one follower', () => {
     const statusOf = async (id: string) => await (await access.environment.agent(id)).status();
     const { applied_index: written } = (await statusOf(voter)).engine;
     await until('the follower has every write', async () => {
-      const { engine } = await statusOf(follower);
+      const { engine } = await statusOf(nonVoter);
       return (engine.applied_index ?? 0) >= (written ?? Number.NaN) || { not: engine };
     });
 
     await sites.cutPower(first);
     expect((await lab.status()).problems[0]).toMatchObject({ code: 'QRT-PLACE-LOST' });
     const result = await sites.toFollowers();
-    expect(result).toMatchObject({ cluster_id, leader: follower, voters: [follower], stale: [voter] });
+    expect(result).toMatchObject({ cluster_id, leader: nonVoter, voters: [nonVoter], stale: [voter] });
     expect(result.loss).toContain('have no lease');
     // With the token of before.
     await until('the entry has moved', () =>

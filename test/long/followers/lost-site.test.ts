@@ -29,11 +29,11 @@ describe.runIf(HAS_RIG)('a primary site that is lost with all that it had', { ti
     await own.end().finally(() => bucket.stop());
   }, timeout);
 
-  test('its follower waits for the store, and then takes over without voters, image and state', async () => {
+  test('its non-voter waits for the store, and then takes over without voters, image and state', async () => {
     const { nodes, cluster_id } = await own.lab.status();
-    const [voters, [follower]] = [nodes.filter(({ voter }) => voter), nodes.filter(({ voter }) => !voter)];
-    expect([voters.length, follower?.zone]).toEqual([3, 'dc-2']);
-    const engineOf = () => own.rig.run(own.nameOf(follower?.id), 'systemctl show -P MainPID quorate-engine.service');
+    const [voters, [nonVoter]] = [nodes.filter(({ voter }) => voter), nodes.filter(({ voter }) => !voter)];
+    expect([voters.length, nonVoter?.zone]).toEqual([3, 'dc-2']);
+    const engineOf = () => own.rig.run(own.nameOf(nonVoter?.id), 'systemctl show -P MainPID quorate-engine.service');
     const engine = await engineOf();
     await own.access.prepareMount(own.entry);
     const kept = (await own.access.admin(own.entry)).kv2('tests');
@@ -52,7 +52,7 @@ describe.runIf(HAS_RIG)('a primary site that is lost with all that it had', { ti
       bucket.trouble.mode = 'well';
       const { exitCode, text, stdout } = await failover();
       expect(exitCode, text).toBe(0);
-      expect(JSON.parse(stdout)).toMatchObject({ cluster_id, leader: follower?.id, voters: [follower?.id] });
+      expect(JSON.parse(stdout)).toMatchObject({ cluster_id, leader: nonVoter?.id, voters: [nonVoter?.id] });
       expect(existsSync(join(elsewhere.dir, '.quorate/images'))).toBe(false);
     } finally {
       renameSync(`${project}-away`, project);

@@ -27,7 +27,7 @@ describe('a primary site that is cut off and goes on running', () => {
     return freezeByPidFile(sites.access.machine(id), file, () => frozen(rest, file, meanwhile));
   }
 
-  test('has nothing to do in a second deploy, and only the follower answers reads itself', async () => {
+  test('has nothing to do in a second deploy, and only the non-voter answers reads itself', async () => {
     const { lab, access } = sites;
     await sites.expectLedBy('first');
     expect((await lab.cdktf(['diff', lab.environment])).text).toContain('No changes');
@@ -43,7 +43,7 @@ describe('a primary site that is cut off and goes on running', () => {
     await sites.expectLedBy('first');
   });
 
-  test('is not replaced while a follower hears its leader, whatever the operator says', async () => {
+  test('is not replaced while a non-voter hears its leader, whatever the operator says', async () => {
     const first = idsOf((await sites.nodes()).first);
     await frozen(first, 'agent.pid', async () => {
       const refused = await sites.failover('--to-followers', '--yes', '--lost', ...first);
@@ -72,7 +72,7 @@ describe('a primary site that is cut off and goes on running', () => {
         await sites.toFollowers('--lost', ...ids);
         await (await access.admin(survivor)).kv2(MOUNT).put('after', { place: 'second' });
       });
-      // Without their agents the former voters elect a leader, which sends its log to its former follower.
+      // Without their agents the former voters elect a leader, which sends its log to its former non-voter.
       const log = (id: string) => readFileSync(path.join(access.machine(id), 'logs', 'engine.log'), 'utf8');
       const refusal = new RegExp(`failed to (appendEntries|heartbeat) to.*${survivor}.*(tls|x509)`);
       await until(

@@ -10,7 +10,7 @@ const RUNS = Number(process.env['QUORATE_FAILOVER_RUNS'] ?? 10);
 let sites: Sites;
 let clusterId: string | null;
 
-/** Deploys three voters and three followers for the tests of the present suite. */
+/** Deploys three voters and three non-voters for the tests of the present suite. */
 function withSeal(seal: string): void {
   beforeAll(async () => {
     sites = new Sites('places', { FOLLOWERS: '3', QUORATE_LAB_SEAL: seal });
@@ -20,7 +20,7 @@ function withSeal(seal: string): void {
   afterAll(() => sites.remove());
 }
 
-describe('three voters and three followers, under 50 writes a second', () => {
+describe('three voters and three non-voters, under 50 writes a second', () => {
   withSeal('static');
 
   test.for(Array.from({ length: RUNS }, (_, run) => run + 1))(

@@ -4,7 +4,7 @@ import { readLatestOperation, tailJournal } from '../../../src/state/index.js';
 import { idsOf, Sites } from '../../support/followers/sites.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
 
-describe('a follower of a cluster with the Shamir seal', () => {
+describe('a non-voter of a cluster with the Shamir seal', () => {
   let sites: Sites;
 
   beforeAll(async () => {
@@ -36,7 +36,7 @@ describe('a follower of a cluster with the Shamir seal', () => {
     expect(idsOf((await sites.nodes()).second)).not.toEqual(idsOf(second));
   });
 
-  test('takes over, and a deploy replaces the lost machines by followers', async () => {
+  test('takes over, and a deploy replaces the lost machines by non-voters', async () => {
     await sites.cutPower((await sites.nodes()).first);
     await sites.toFollowers();
     await sites.lab.deploy();
@@ -46,7 +46,7 @@ describe('a follower of a cluster with the Shamir seal', () => {
   test('is replaced by another one if it is lost while it takes over', async () => {
     const { lab, access } = sites;
     const { store, driver } = access.environment;
-    // The secondary site leads, so that the three nodes of the first one are the followers.
+    // The secondary site leads, so that the three nodes of the first one are the non-voters.
     const { first, second } = await sites.nodes();
     const { cluster_id } = await lab.status();
     await sites.cutPower(second);

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { MovedBack } from '../../../src/operations/failover/failback.js';
-import type { TakenOver } from '../../../src/operations/failover/to-followers.js';
+import type { TakenOver } from '../../../src/operations/failover/to-non-voters.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { Lab } from '../labs/lab.js';
 import { LabAccess } from '../labs/lab-access.js';
@@ -11,7 +11,7 @@ import { until } from '../until.js';
 
 type Nodes = StatusReport['nodes'];
 
-/** A lab of OpenBao with followers. `QUORATE_LAB_NODES`, `FOLLOWERS` and `FOLLOWER_READS` change its stack. */
+/** A lab of OpenBao with non-voters. `QUORATE_LAB_NODES`, `FOLLOWERS` and `FOLLOWER_READS` change its stack. */
 export class Sites {
   readonly lab: Lab;
   readonly access: LabAccess;

@@ -17,7 +17,7 @@ function synth(change: Partial<HaClusterProps>) {
 
 const zones = (change: Partial<HaClusterProps>) => synth(change).quorate_machine.machines.for_each;
 
-describe('followers', () => {
+describe('non-voters', () => {
   it('get slots of their own, and leave those of the voters as they are', () => {
     expect(zones({ followers })).toEqual({ ...zones({}), fa: 'dc-2' });
   });

@@ -5,7 +5,7 @@ import { isRollout } from '../rollout.js';
 import { turnDown } from './roll-back.js';
 import { hasFault } from './wake.js';
 
-/** Gives traffic to trusted nodes but followers. They get a vote only once the load balancer finds them healthy. */
+/** Gives traffic to trusted nodes but non-voters. They get a vote only once the load balancer finds them healthy. */
 export const admit: Stage = (ctx) => {
   const { voting, following, voters, live, desired } = ctx;
   const isReady = (id: string) => live.has(id) && isTrusted(ctx, id);

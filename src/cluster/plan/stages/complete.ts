@@ -6,7 +6,7 @@ import { isRollout } from '../rollout.js';
 import { turnDown } from './roll-back.js';
 import { awaitDisks, hasFault, wakeStandingStill } from './wake.js';
 
-/** Waits until every wanted node is a live voter or follower, because nothing is removed before that (law 3). */
+/** Waits until every wanted node is a live voter or non-voter, because nothing is removed before that (law 3). */
 export const complete: Stage = (ctx) => {
   const { wanted, voting, voters, live } = ctx;
   const missing = wanted.filter((id) => (voting.includes(id) && !voters.includes(id)) || !live.has(id));

@@ -5,7 +5,7 @@ import { inTurn } from './join.js';
 /** How long a promotion or demotion may take to be carried out before it is asked for again, milliseconds. */
 export const RECONCILE_TIME = 15_000;
 
-/** Gives wanted nodes their votes, and followers none. */
+/** Gives wanted nodes their votes, and non-voters none. */
 export const promote: Stage = (ctx) => {
   const { voting, members, voters, live, capabilities } = ctx;
   const waiting = voting.filter((id) => members.has(id) && !voters.includes(id) && live.has(id));

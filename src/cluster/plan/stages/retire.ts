@@ -25,7 +25,7 @@ export const checkUnknown: Stage = (ctx) => {
   });
 };
 
-/** Takes traffic from every node that is to be removed or to become a follower, before its membership changes. */
+/** Takes traffic from every node that is to be removed or to become a non-voter, before its membership changes. */
 export const withdraw: Stage = (ctx) => {
   const { retirees, outgoing, following, desired } = ctx;
   const withdrawn = together(

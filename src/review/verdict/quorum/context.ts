@@ -8,7 +8,7 @@ export interface QuorumContext {
   readonly cluster: FleetCluster | undefined;
   /** Machines that are or become members. The machine of the seal is not one of them. */
   readonly members: readonly FleetMachine[];
-  /** Those of the site that is the leader. The others are followers, whose loss costs no vote. */
+  /** Those of the site that is the leader. The others are non-voters, whose loss costs no vote. */
   readonly voting: readonly FleetMachine[];
   readonly arriving: readonly FleetMachine[];
   readonly leaving: readonly FleetMachine[];

@@ -241,8 +241,8 @@ function checkConverged(world: World, terraform: Terraform): void {
   if (behind.length > 0 || world.seal !== world.wantedSeal || sealed !== world.wantedSeal) {
     world.violated('liveness', `done, but sealed by ${world.seal}, recorded ${sealed}, and ${behind.join()} otherwise`);
   }
-  const followers = terraform.ids().filter((id) => world.follows(id));
-  const idle = followers.filter((id) => !world.serves(id) || !world.node(id).follows);
+  const nonVoters = terraform.ids().filter((id) => world.follows(id));
+  const idle = nonVoters.filter((id) => !world.serves(id) || !world.node(id).follows);
   if (idle.length > 0) world.violated('liveness', `done, but ${idle.join()} do not follow`);
   const voting = terraform.ids().filter((id) => !world.follows(id));
   if (members !== wanted || live !== voting.sort().join()) {

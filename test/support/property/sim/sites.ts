@@ -43,7 +43,7 @@ export function failOver(world: World, desired: Desired): void {
   world.peakVoters = 1;
   const { opState, secondLeads } = world;
   const takeover = { ...rest, node: survivor, by: 'ann@desk', since: '', state: 'apart' } as const;
-  // The command knows that the version of its follower will lead.
+  // The command knows that the version of its non-voter will lead.
   const { version } = world.node(survivor);
   if (!raft.versions.includes(version)) raft.versions.push(version);
   world.opState = aloneAfterTakeover(

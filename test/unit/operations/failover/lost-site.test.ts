@@ -7,19 +7,19 @@ import type { AgentStatus } from '../../../../src/schema/index.js';
 import { desired, NOW, running, withNode, withReport } from '../../cluster/builders.js';
 
 const VOTERS = ['a-1', 'b-1', 'c-1'];
-const FOLLOWERS = ['fa-1', 'fb-1', 'fc-1'];
-const ALL = [...VOTERS, ...FOLLOWERS];
+const NON_VOTERS = ['fa-1', 'fb-1', 'fc-1'];
+const ALL = [...VOTERS, ...NON_VOTERS];
 const engine = { name: 'openbao', version: '2.7.2' } as const;
 
-/** Three followers at entry 500, and no leader. */
+/** Three non-voters at entry 500, and no leader. */
 function without(ids: readonly string[], machine: 'stopped' | 'gone' | 'unknown'): Observed {
-  const whole = FOLLOWERS.reduce((observed, id) => withReport(observed, id, { follows: true }), running(ALL));
+  const whole = NON_VOTERS.reduce((observed, id) => withReport(observed, id, { follows: true }), running(ALL));
   const lastServers = ALL.map((id) => ({ id, address: id, voter: VOTERS.includes(id), healthy: true }));
   const leaderless = { ...whole, cluster: null, opState: { ...whole.opState, lastServers } };
   return ids.reduce<Observed>((observed, id) => withNode(observed, id, { machine, report: null }), leaderless);
 }
 
-/** The status of a follower that heard of this entry so many seconds ago. */
+/** The status of a non-voter that heard of this entry so many seconds ago. */
 function heard(leader_index: number, seconds: number): AgentStatus {
   const heard_at = new Date(NOW - seconds * 1_000).toISOString();
   const followed = { leader_index, heard_at, complete_at: heard_at };
@@ -33,7 +33,7 @@ function judge(observed: Observed, lost: string[] = [], statuses: Record<string,
 
 const refusedWith = (code: string) => expect.objectContaining({ code });
 
-test('the follower with the newest log goes on, and what any follower heard of beyond it is lost', () => {
+test('the non-voter with the newest log goes on, and what any non-voter heard of beyond it is lost', () => {
   const observed = withReport(without(VOTERS, 'stopped'), 'fb-1', { appliedIndex: 510 });
   const site = judge(observed, [], { 'fa-1': heard(517, 20), 'fb-1': heard(512, 21) });
   expect(site).toMatchObject({ node: 'fb-1', number: 1, stale: [...VOTERS, 'fa-1', 'fc-1'] });
@@ -42,7 +42,7 @@ test('the follower with the newest log goes on, and what any follower heard of b
   );
 });
 
-test('a follower that has not passed the trust gate does not go on', () => {
+test('a non-voter that has not passed the trust gate does not go on', () => {
   const observed = withReport(without(VOTERS, 'gone'), 'fb-1', { appliedIndex: 510, follows: false });
   expect(judge(observed).node).toBe('fa-1');
   expect(() => judge(without(ALL, 'gone'))).toThrow(refusedWith('QRT-NO-SURVIVOR'));
@@ -55,7 +55,7 @@ test('voters that are not known to be off have to be named, each of them', () =>
   expect(judge(observed, VOTERS).node).toBe('fa-1');
 });
 
-test('nobody takes over from a leader that a follower hears, or from a quorum that answers', () => {
+test('nobody takes over from a leader that a non-voter hears, or from a quorum that answers', () => {
   const hearing = { 'fc-1': heard(500, 1) };
   expect(() => judge(without(VOTERS, 'unknown'), VOTERS, hearing)).toThrow(refusedWith('QRT-FAILOVER-ALIVE'));
   expect(() => judge(without(['a-1'], 'gone'))).toThrow(refusedWith('QRT-QUORUM-THERE'));
@@ -66,6 +66,6 @@ test('the log of a voter that is left counts as lost', () => {
   expect(judge(observed)).toMatchObject({ loss: { entries: 3 }, stale: ['c-1', 'fb-1', 'fc-1'] });
 });
 
-test('a stack without followers is told its other ways', () => {
+test('a stack without non-voters is told its other ways', () => {
   expect(() => judge(without(VOTERS, 'gone'), [], {}, VOTERS)).toThrow(refusedWith('QRT-NO-FOLLOWERS'));
 });

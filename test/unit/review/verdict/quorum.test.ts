@@ -464,7 +464,7 @@ describe('for any order of actions', () => {
 
 describe('a cluster with followers', () => {
   /** Three followers are destroyed past the convergence, beside three nodes of the first place. */
-  function withoutFollowers(secondLeads: true | null) {
+  function withoutNonVoters(secondLeads: true | null) {
     const second = JSON.parse(JSON.stringify(blueGreen()).replaceAll(/"([abc])(?=\\?"|-\d{8})/g, '"f$1'));
     const clusters = [blueGreen(), second].map((all: SyntheticChange[]) => all.find(isType('quorate_cluster')));
     const [one, other] = clusters.map((cluster) => cluster?.before as { members: object });
@@ -478,7 +478,7 @@ describe('a cluster with followers', () => {
   }
 
   it('counts the place that leads as its voters', () => {
-    expect(codes(withoutFollowers(null))).not.toContain('QRV-QUORUM-LOST');
-    expect(codes(withoutFollowers(true))).toContain('QRV-QUORUM-LOST');
+    expect(codes(withoutNonVoters(null))).not.toContain('QRV-QUORUM-LOST');
+    expect(codes(withoutNonVoters(true))).toContain('QRV-QUORUM-LOST');
   });
 });

@@ -12,7 +12,7 @@ const SEED = EVERYTHING ? {} : { seed: 20_261_226 };
 
 const CHANGES: readonly Change[] = ['failover', 'failover', 'back', 'followers', 'scale', 'upgrade', 'new-image'];
 
-const withFollowers: fc.Arbitrary<Scenario> = fc
+const withNonVoters: fc.Arbitrary<Scenario> = fc
   .tuple(scenarios, fc.constantFrom(1, 3), fc.array(fc.constantFrom(...CHANGES), { maxLength: 4 }))
   .map(([life, count, changes]) => ({ ...life, engine: 'openbao', followers: Math.min(count, life.size), changes }));
 
@@ -23,12 +23,12 @@ function judged(scenario: Scenario): readonly string[] {
   return violations.length === 0 ? [] : [...violations, ...world.log.slice(-40)];
 }
 
-describe('with followers, the laws of the planner', () => {
+describe('with non-voters, the laws of the planner', () => {
   test(
     'hold in any life of a cluster, failovers included',
     () => {
       fc.assert(
-        fc.property(withFollowers, (life) => {
+        fc.property(withNonVoters, (life) => {
           expect(judged(life)).toEqual([]);
         }),
         { numRuns: runs(EVERYTHING ? 1_000 : 20), ...SEED },
@@ -61,7 +61,7 @@ describe('with followers, the laws of the planner', () => {
     expect(world.voters()).toHaveLength(3);
   });
 
-  test('hold when followers come with a move from Vault, which would give them a vote', () => {
+  test('hold when non-voters come with a move from Vault, which would give them a vote', () => {
     const { world, violations } = play({ ...CALM, changes: ['engine-and-followers'] });
     expect(violations).toEqual([]);
     expect([world.voters().length, world.raft?.servers.size]).toEqual([3, 4]);

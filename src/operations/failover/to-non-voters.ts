@@ -4,7 +4,7 @@ import {
   aloneAfterTakeover,
   awaitActive,
   configure,
-  isFollower,
+  isNonVoter,
   isTakingOver,
   type JobContext,
   listAs,
@@ -32,22 +32,22 @@ import { joinRemaining } from '../job/join-remaining.js';
 import { awaitUnsealed } from '../recover/single-node.js';
 import { HEARD_MS, hearingALeader, type LostSite, lossInWords, lostSite } from './lost-site.js';
 
-/** What a failover to the followers did. */
+/** What a failover to the non-voters did. */
 export interface TakenOver {
-  /** The follower whose data the cluster continues with. */
+  /** The non-voter whose data the cluster continues with. */
   readonly node: string;
   readonly cluster_id: string | null;
   readonly leader: string | null;
   readonly voters: readonly string[];
   /** Nodes that still have data from before the failover. A deploy wipes them when they are back. */
   readonly stale: readonly string[];
-  /** Entries of the log that the lost leader was heard to have, and the follower had not. There may be more. */
+  /** Entries of the log that the lost leader was heard to have, and the non-voter had not. There may be more. */
   readonly lost_entries_at_least: number;
   /** Writes that were acknowledged after this time (ISO 8601) may be lost; null when it is not known. */
   readonly complete_at: string | null;
   /** The same in words, with what to look for. */
   readonly loss: string;
-  /** Milliseconds from the first step until the follower took traffic; null when an interrupted run had got that far. */
+  /** Milliseconds from the first step until the non-voter took traffic; null when an interrupted run had got that far. */
   readonly serving_ms: number | null;
 }
 
@@ -65,7 +65,7 @@ async function courseOf(context: JobContext, lost: readonly string[], interrupte
   return { begun: null, site: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
 }
 
-/** The followers' word on a leader counts only a few seconds after it fell silent. */
+/** The non-voters' word on a leader counts only a few seconds after it fell silent. */
 async function statusesOf({ access, spec, signal }: JobContext, { leader, opState }: PlanContext) {
   let statuses = new Map<string, AgentStatus>();
   const isQuiet = async () => {
@@ -79,7 +79,7 @@ async function statusesOf({ access, spec, signal }: JobContext, { leader, opStat
 }
 
 /** What a failover would lose, in words; null when an earlier run has begun it. @throws as {@link lostSite} */
-export async function followersLoss(
+export async function nonVotersLoss(
   context: JobContext,
   lost: readonly string[],
   interrupted: readonly StepRecord[],
@@ -89,19 +89,19 @@ export async function followersLoss(
 }
 
 /**
- * Makes the follower with the newest log the cluster, and the other followers its voters. A later run continues where an
- * interrupted one stopped, with the same follower unless that is lost, too.
+ * Makes the non-voter with the newest log the cluster, and the other non-voters its voters. A later run continues where an
+ * interrupted one stopped, with the same non-voter unless that is lost, too.
  *
  * @param lost nodes that do not run any more, as the operator says (law 9)
  * @throws QuorateError as {@link lostSite}, and `QRT-SEAL-DOWN`, before anything is changed; `QRT-UNSEAL-NEEDED` when
- * people have to unseal the follower
+ * people have to unseal the non-voter
  */
-export function toFollowersJob(lost: readonly string[]): Preparation<TakenOver> {
+export function toNonVotersJob(lost: readonly string[]): Preparation<TakenOver> {
   return async (context, interrupted): Promise<Job<TakenOver>> => {
     const course = await courseOf(context, lost, interrupted);
     if (course.begun && course.begun.state !== 'done' && isSurvivorLost(course.planContext, course.begun, lost)) {
       const steps = [abandon(course.planContext.opState, course.begun)];
-      return { steps, conclude: (ctx) => runJob(ctx, toFollowersJob(lost)) };
+      return { steps, conclude: (ctx) => runJob(ctx, toNonVotersJob(lost)) };
     }
     const takeover = course.begun ?? course.site;
     const { node, number, loss } = takeover;
@@ -224,15 +224,15 @@ async function change({ access, lock }: StepContext, to: (opState: OperationStat
   await new OpStateStore(access.store, () => lock.assertHeld()).update(to);
 }
 
-/** Whether the follower that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
+/** Whether the non-voter that an unfinished failover had chosen is lost as well. One that is only off can go on later. */
 function isSurvivorLost({ observed }: PlanContext, { node }: TakeoverRecord, declaredLost: readonly string[]) {
   const found = observed.nodes.find(({ id }) => id === node);
   return found === undefined || found.machine === 'gone' || (found.report === null && declaredLost.includes(node));
 }
 
 /**
- * Takes back a failover whose follower never served, so that another one can be chosen. No node is wiped before that
- * follower serves: the others still have their data.
+ * Takes back a failover whose non-voter never served, so that another one can be chosen. No node is wiped before that
+ * non-voter serves: the others still have their data.
  */
 export function abandon(opState: OperationState, takeover: TakeoverRecord): JobStep {
   const members = opState.lastServers.map(({ id }) => id).filter((id) => id !== takeover.node);
@@ -247,7 +247,7 @@ export function abandon(opState: OperationState, takeover: TakeoverRecord): JobS
     run: async (ctx) => {
       const { platform } = ctx.access;
       const answering = (await observeNodes(platform, ctx.spec)).filter(({ status }) => status !== null);
-      const others = answering.filter(({ machine: { id } }) => members.includes(id) && isFollower(id, before));
+      const others = answering.filter(({ machine: { id } }) => members.includes(id) && isNonVoter(id, before));
       for (const { machine, status } of others) {
         if (status?.engine.process !== 'running') await (await platform.agent(machine.id)).recover('off');
         await awaitUnsealed(ctx, machine.id);

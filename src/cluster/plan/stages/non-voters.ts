@@ -1,8 +1,8 @@
 import { deployCommand } from '../../../schema/index.js';
-import { isFollower, isTakingOver } from '../../model/index.js';
+import { isNonVoter, isTakingOver } from '../../model/index.js';
 import { refused, type Stage, together } from '../decision.js';
 
-/** Refuses a deploy during a failover to the followers, and stacks that leave the leading site out. */
+/** Refuses a deploy during a failover to the non-voters, and stacks that leave the leading site out. */
 export const checkSites: Stage = ({ desired, opState }) => {
   const { environment, engine, nodes } = desired;
   if (isTakingOver(opState)) {
@@ -12,8 +12,8 @@ export const checkSites: Stage = ({ desired, opState }) => {
       `Finish it: quorate failover ${environment} --to-followers.`,
     );
   }
-  const followers = nodes.filter(({ id }) => isFollower(id, opState));
-  if (followers.length > 0 && followers.length === nodes.length) {
+  const nonVoters = nodes.filter(({ id }) => isNonVoter(id, opState));
+  if (nonVoters.length > 0 && nonVoters.length === nodes.length) {
     return refused(
       'QRT-FOLLOWERS-ONLY',
       `The stack has no node in the ${opState.secondLeads ? 'second' : 'first'} site, which is the active one.`,
@@ -22,7 +22,7 @@ export const checkSites: Stage = ({ desired, opState }) => {
         : `Set \`nodes\` to 1, 3, 5 or 7. It can be 0 only after quorate failover ${environment} --to-followers.`,
     );
   }
-  if (engine.name === 'openbao' || (followers.length === 0 && !opState.secondLeads)) return null;
+  if (engine.name === 'openbao' || (nonVoters.length === 0 && !opState.secondLeads)) return null;
   return refused(
     'QRT-FOLLOWERS-ENGINE',
     'Followers (non-voters) need OpenBao: Vault Community has no non-voters.',

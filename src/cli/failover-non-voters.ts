@@ -1,6 +1,6 @@
 import { type CommandIO, interruptible } from '../lib/index.js';
 import { backJob, type MovedBack } from '../operations/failover/failback.js';
-import { followersLoss, type TakenOver, toFollowersJob } from '../operations/failover/to-followers.js';
+import { nonVotersLoss, type TakenOver, toNonVotersJob } from '../operations/failover/to-non-voters.js';
 import { readCluster } from '../operations/job/run.js';
 import { deployCommand, seconds } from '../schema/index.js';
 import { interruptedSteps } from '../state/index.js';
@@ -14,20 +14,20 @@ interface Options extends DayTwoOptions {
 
 const KIND = 'failover to followers';
 
-/** `quorate failover ENV --to-followers`: the followers of ENV become its cluster. */
-export function toFollowers(io: CommandIO, name: string, { lost, yes, ...options }: Options): Promise<void> {
+/** `quorate failover ENV --to-followers`: the non-voters of ENV become its cluster. */
+export function toNonVoters(io: CommandIO, name: string, { lost, yes, ...options }: Options): Promise<void> {
   return runDayTwo(io, name, options, {
     kind: KIND,
     prepare: async (environment, spec) => {
       if (options.plan || !yes) {
         const interrupted = await interruptedSteps(environment.store, KIND);
         const loss = await interruptible((signal) =>
-          readCluster(environment, spec, (context) => followersLoss(context, lost, interrupted), signal),
+          readCluster(environment, spec, (context) => nonVotersLoss(context, lost, interrupted), signal),
         );
         if (loss !== null) io.note(loss);
         if (!options.plan) await confirm(io, name, `the failover of ${name} to its followers`);
       }
-      return toFollowersJob(lost);
+      return toNonVotersJob(lost);
     },
     render: (result) => renderTakeover(name, result),
   });
