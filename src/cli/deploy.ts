@@ -213,14 +213,14 @@ function approvalOf({ env }: CommandIO, review: Review | null, asked: boolean): 
 
 async function apply(io: CommandIO, plan: StackPlan, quiet: boolean, approved?: string): Promise<Applied> {
   const view = await viewFor(io, quiet);
-  let told = false;
+  let reported = false;
   return await applyPlan(
     plan,
     view,
     () => {
-      if (!told)
+      if (!reported)
         io.note('\nTerraform was asked to stop. It finishes what it is doing and saves the state: wait for it.');
-      told = true;
+      reported = true;
     },
     approved,
   ).finally(() => view.close());

@@ -51,10 +51,10 @@ export function healCommand(io: CommandIO = processIO): Command {
         const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window };
         if (!watch) return { ...EXIT, refused: REFUSED }[await heal(io, environment, rules)];
         await interruptible(async (signal) => {
-          let told = '';
+          let reported = '';
           const note = (text: string) => {
-            if (text !== told) io.note(text);
-            told = text;
+            if (text !== reported) io.note(text);
+            reported = text;
           };
           while (!signal.aborted) {
             // Whatever goes wrong now may be right at the next poll.

@@ -65,10 +65,10 @@ function programsFor(madeBy: PlanFile['madeBy']): Set<string> {
 }
 
 function notShown(errors: readonly unknown[], name: string, madeBy: PlanFile['madeBy']): QuorateError {
-  const [told] = errors;
+  const [reported] = errors;
   return new QuorateError(
     'QRT-REVIEW-PLAN',
-    told instanceof QuorateError ? told.message : reasonOf(told),
+    reported instanceof QuorateError ? reported.message : reasonOf(reported),
     `Run the command in the directory where \`${madeBy} init\` was run and ${name} was made, or pass the output of \`${madeBy} show -json\` there.`,
   );
 }

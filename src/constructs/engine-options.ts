@@ -191,9 +191,9 @@ function check(options: object): void {
   const { data, error } = engineOptions.safeParse(asAttributes(options));
   const problems = error?.issues.map((issue) => {
     const { message } = issue.code === 'invalid_key' ? (issue.issues[0] ?? issue) : issue;
-    const told =
+    const reported =
       issue.code === 'unrecognized_keys' ? `there is no option ${issue.keys.map(camel).join(', ')}` : message;
-    return issue.path.length === 0 ? told : `${camel(issue.path.join('.'))}: ${told}`;
+    return issue.path.length === 0 ? reported : `${camel(issue.path.join('.'))}: ${reported}`;
   });
   const problem = data ? optionsProblem(data) : problems?.join('; ');
   if (problem) throw unusable(problem);

@@ -14,17 +14,17 @@ export const SILENCE_MS = 10_000;
  * leadership moves.
  */
 export function withSilenceJudged(sightings: readonly MembershipSighting[]): MembershipMoment[] {
-  const told = (index: number, id: string): boolean | null =>
+  const report = (index: number, id: string): boolean | null =>
     sightings[index]?.nodes.find((node) => node.id === id)?.live ?? null;
   return sightings.map((sighting, index) => ({
     ...sighting,
     nodes: sighting.nodes.map((node) => {
       if (node.live !== null) return { ...node, live: node.live, told: true };
       let first = index;
-      while (first > 0 && told(first - 1, node.id) === null) first -= 1;
+      while (first > 0 && report(first - 1, node.id) === null) first -= 1;
       let next = index;
-      while (next < sightings.length && told(next, node.id) === null) next += 1;
-      const known = told(first - 1, node.id) ?? told(next, node.id) ?? false;
+      while (next < sightings.length && report(next, node.id) === null) next += 1;
+      const known = report(first - 1, node.id) ?? report(next, node.id) ?? false;
       return { ...node, live: known, told: false };
     }),
   }));

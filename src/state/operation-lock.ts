@@ -100,7 +100,7 @@ export class OperationLock {
     const { operation, ttl = 30_000, wait = 0, signal, clock = Date.now, progress } = options;
     const deadline = performance.now() + wait;
     const watch = new LeaseWatch();
-    let told = false;
+    let reported = false;
     for (;;) {
       const present = await readLease(store);
       const state = await watch.judge(present);
@@ -115,8 +115,8 @@ export class OperationLock {
         const isWatched = !watch.renewed && looksAbandoned(record, clock());
         if (!isWatched && performance.now() >= deadline)
           throw lockedError(store.location, record, present.record.holder);
-        if (isWatched && !told) progress?.(watchingLine(record, present.record.holder));
-        told ||= isWatched;
+        if (isWatched && !reported) progress?.(watchingLine(record, present.record.holder));
+        reported ||= isWatched;
       }
       const rest = deadline - performance.now();
       await delay(rest > 0 ? Math.min(RETRY, rest) : RETRY, undefined, signal ? { signal } : {});

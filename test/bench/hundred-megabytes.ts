@@ -30,7 +30,7 @@ export async function benchHundredMegabytes(runs: number): Promise<Figure[]> {
     await fill(lab);
     const snapshots = await benchSchedule(lab, runs);
     await lab.cdktfDeploy(SELDOM);
-    const drills = await timed(runs, () => told(lab, ['drill', 'restore', lab.environment, '--json']));
+    const drills = await timed(runs, () => report(lab, ['drill', 'restore', lab.environment, '--json']));
     const restores: number[] = [];
     const losses: number[] = [];
     for (let run = 0; run < runs; run += 1) {
@@ -101,7 +101,7 @@ async function fill(lab: Lab): Promise<void> {
 }
 
 async function restore(lab: Lab): Promise<number> {
-  const { stdout } = await told(lab, ['restore', lab.environment, '--snapshot', 'latest', '--json']);
+  const { stdout } = await report(lab, ['restore', lab.environment, '--snapshot', 'latest', '--json']);
   return restored.parse(JSON.parse(stdout)).recovery_ms / 1000;
 }
 
@@ -134,7 +134,7 @@ async function timed(runs: number, work: () => Promise<unknown>): Promise<number
 }
 
 /** Runs a command that has to succeed. */
-async function told(lab: Lab, args: readonly string[]) {
+async function report(lab: Lab, args: readonly string[]) {
   const outcome = await lab.quorate(args);
   if (outcome.exitCode !== 0)
     throw new Error(`quorate ${args.join(' ')} exited with ${outcome.exitCode}:\n${outcome.text}`);

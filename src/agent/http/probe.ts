@@ -109,8 +109,8 @@ async function answerReady(node: Node, response: ServerResponse, checks: Balance
 
 async function answerTakeovers(node: Node, url: string, response: ServerResponse) {
   const above = Number(new URLSearchParams(url.split('?')[1]).get('above'));
-  const told = await takeoversToTell(node, above).catch(() => null);
-  response.writeHead(told === null ? 500 : 200).end(JSON.stringify(told));
+  const reported = await takeoversToTell(node, above).catch(() => null);
+  response.writeHead(reported === null ? 500 : 200).end(JSON.stringify(reported));
 }
 
 async function answerMetrics(node: Node, response: { writeHead(code: number): { end(body: string): void } }) {

@@ -45,10 +45,10 @@ export async function identityFromPlatform(): Promise<IdentityDocument> {
  * metadata: address, zone, and the machine id, which is the slot and the end of the instance id.
  */
 export async function completed(ask: Ask): Promise<IdentityDocument> {
-  const told: unknown = JSON.parse(await ask('user-data'));
-  const whole = identityDocument.safeParse(told);
+  const seedData: unknown = JSON.parse(await ask('user-data'));
+  const whole = identityDocument.safeParse(seedData);
   if (whole.success) return whole.data;
-  const seed = identitySeed.parse(told);
+  const seed = identitySeed.parse(seedData);
   const id = await ask('meta-data/instance-id');
   return identityDocument.parse({
     ...seed,

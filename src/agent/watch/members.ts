@@ -26,12 +26,12 @@ export class OtherMembers {
    */
   async leading(named: string): Promise<Heard | null> {
     const own = this.node.identity.address;
-    const told = named === '' ? own : nodeAt(named);
-    const first = told === own ? null : await this.ask(told);
+    const reported = named === '' ? own : nodeAt(named);
+    const first = reported === own ? null : await this.ask(reported);
     if (first?.leader.is_self) return first;
     // The list is that of the last deploy: during a rollout another node may lead.
     const peers = this.node.memory.get().configuration?.peers ?? [];
-    const others = peers.map(({ address }) => address).filter((address) => address !== own && address !== told);
+    const others = peers.map(({ address }) => address).filter((address) => address !== own && address !== reported);
     const heard = await Promise.all(others.map((address) => this.ask(address)));
     return heard.find((one) => one?.leader.is_self) ?? null;
   }

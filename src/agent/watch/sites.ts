@@ -56,9 +56,9 @@ export async function haltIfSuperseded(node: Node): Promise<void> {
   const ca = readFileSync(node.home.tls.serverCa);
   await Promise.all(
     peers.map(async ({ id, address }) => {
-      const told = await takeoversAt(address, ca, node.memory.get().takeovers).catch(() => 0);
+      const reported = await takeoversAt(address, ca, node.memory.get().takeovers).catch(() => 0);
       // The node may have been wiped, or have joined again, while it waited for the answer.
-      const isSuperseded = () => isConcerned(node) && told > node.memory.get().takeovers;
+      const isSuperseded = () => isConcerned(node) && reported > node.memory.get().takeovers;
       if (!isSuperseded()) return;
       await node.changes.run(async () => {
         if (!isSuperseded()) return;

@@ -9,7 +9,7 @@ const imageState = z.enum(['pending', 'available', 'failed']).catch('failed');
 /** Converts an instance from an answer of EC2. @throws Error when it has no id or an unknown state. */
 export function instanceOf(sent: Instance): Ec2Instance {
   return {
-    id: told('an id', sent.InstanceId),
+    id: required('an id', sent.InstanceId),
     state: state.parse(sent.State?.Name),
     privateAddress: sent.PrivateIpAddress ?? null,
     publicAddress: sent.PublicIpAddress ?? null,
@@ -23,7 +23,7 @@ export function imageOf(sent: Image): Ec2Image {
   const shown = sent.State ?? 'pending';
   const root = sent.BlockDeviceMappings?.find(({ DeviceName }) => DeviceName === sent.RootDeviceName);
   return {
-    id: told('an id', sent.ImageId),
+    id: required('an id', sent.ImageId),
     name: sent.Name ?? '',
     state: shown === 'transient' ? 'pending' : imageState.parse(shown),
     reason: sent.StateReason?.Message ?? null,
@@ -37,7 +37,7 @@ export function imageOf(sent: Image): Ec2Image {
 }
 
 /** A value that an answer has to contain. @throws Error when it is missing */
-export function told<T>(what: string, value: T | undefined): T {
+export function required<T>(what: string, value: T | undefined): T {
   if (value === undefined) throw new Error(`EC2 answered without ${what}`);
   return value;
 }

@@ -15,7 +15,7 @@ import type { Account, InstanceType, SubnetRoom, TriedCall } from './account.js'
 import { awsCodeOf, awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { LaunchRequest, Tags } from './ec2.js';
-import { tagList, told } from './ec2-answers.js';
+import { required, tagList } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
 
 /** Fewer than usual, because nobody wants to wait long for a check before a deploy. */
@@ -42,7 +42,7 @@ export class SdkAccount implements Account {
       for await (const { InstanceTypes = [] } of paginateDescribeInstanceTypes({ client: this.#ec2 }, { Filters })) {
         for (const { InstanceType: name = '', VCpuInfo, ProcessorInfo } of InstanceTypes) {
           const architectures = ProcessorInfo?.SupportedArchitectures ?? [];
-          found.push({ name, vcpus: told('the processors of a type', VCpuInfo?.DefaultVCpus), architectures });
+          found.push({ name, vcpus: required('the processors of a type', VCpuInfo?.DefaultVCpus), architectures });
         }
       }
       return found;
@@ -80,7 +80,7 @@ export class SdkAccount implements Account {
   async quota(ServiceCode: string, QuotaCode: string): Promise<number> {
     return await this.#call(`look up the quota ${QuotaCode}`, async () => {
       const { Quota } = await this.#quotas.send(new GetServiceQuotaCommand({ ServiceCode, QuotaCode }));
-      return told('the value of a quota', Quota?.Value);
+      return required('the value of a quota', Quota?.Value);
     });
   }
 
@@ -106,7 +106,7 @@ export class SdkAccount implements Account {
   async keyState(KeyId: string): Promise<string | null> {
     try {
       const { KeyMetadata } = await this.#kms.send(new DescribeKeyCommand({ KeyId }));
-      return told('the state of a key', KeyMetadata?.KeyState);
+      return required('the state of a key', KeyMetadata?.KeyState);
     } catch (error) {
       if (awsCodeOf(error) === 'NotFoundException') return null;
       throw awsFailure(`look at the key ${KeyId}`, this.location.region, error);

@@ -19,7 +19,7 @@ import {
 import { awsCodeOf, awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { CopyRequest, Ec2, Ec2Image, Ec2Instance, LaunchRequest, Tags } from './ec2.js';
-import { imageOf, instanceOf, tagFilters, tagList, told } from './ec2-answers.js';
+import { imageOf, instanceOf, required, tagFilters, tagList } from './ec2-answers.js';
 import { runInstances } from './run-instances.js';
 
 /** EC2 through the AWS SDK. */
@@ -66,7 +66,7 @@ export class SdkEc2 implements Ec2 {
   async launch(request: LaunchRequest): Promise<Ec2Instance> {
     return await this.#call('start an instance', async (client) => {
       const { Instances = [] } = await client.send(new RunInstancesCommand(runInstances(request)));
-      return instanceOf(told('the instance', Instances[0]));
+      return instanceOf(required('the instance', Instances[0]));
     });
   }
 
@@ -112,7 +112,7 @@ export class SdkEc2 implements Ec2 {
       TagSpecifications: types.map((ResourceType) => ({ ResourceType, Tags: tagList(tags) })),
     };
     return await this.#call(`create an image of ${instanceId}`, async (client) =>
-      told("the image's id", (await client.send(new CreateImageCommand(create))).ImageId),
+      required("the image's id", (await client.send(new CreateImageCommand(create))).ImageId),
     );
   }
 
@@ -127,7 +127,7 @@ export class SdkEc2 implements Ec2 {
       TagSpecifications: types.map((ResourceType) => ({ ResourceType, Tags: tagList(tags) })),
     };
     return await this.#call(`copy ${sourceImageId}`, async (client) =>
-      told("the copy's id", (await client.send(new CopyImageCommand(copy))).ImageId),
+      required("the copy's id", (await client.send(new CopyImageCommand(copy))).ImageId),
     );
   }
 

@@ -83,9 +83,9 @@ async function ask(
 
 /** The agent read its clock between request and answer: a time between those two counts as no skew. */
 function skewOf({ agent }: AgentStatus, asked: number, answered: number): number {
-  const told = Date.parse(agent.time);
-  if (told > answered) return told - answered;
-  return told < asked ? told - asked : 0;
+  const reported = Date.parse(agent.time);
+  if (reported > answered) return reported - answered;
+  return reported < asked ? reported - asked : 0;
 }
 
 /** A node that is to be removed keeps the configuration it has. */

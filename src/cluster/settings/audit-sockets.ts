@@ -16,11 +16,11 @@ export function auditSocketSetting({ engine: release, engine_options: options }:
     what: 'audit device',
     differs: async (engine) => {
       const { missing, unwanted } = await compare(engine);
-      const told = [
+      const reported = [
         ...missing.map(([path]) => `${path} is missing`),
         ...unwanted.map((path) => `${path} is not in the stack`),
       ];
-      return told.join(', ') || null;
+      return reported.join(', ') || null;
     },
     mend: async (engine) => {
       const { missing, unwanted } = await compare(engine);

@@ -51,23 +51,24 @@ export async function compareStackSettings(
  * before they are written to the engine, and dropped after they are removed there, so that this can be interrupted at
  * any point.
  *
- * @param told called with every difference when it is corrected
+ * @param report called with every difference when it is corrected
  * @throws QuorateError `QRT-SETTINGS` when the engine still differs afterwards, `QRT-CONFIGURE-REFUSED` when it does
  * not let this client change its settings
  */
 export async function keepSettings(
   context: SettingsContext,
   engine: EngineClient,
-  told: (difference: string) => void,
+  report: (difference: string) => void,
 ): Promise<void> {
   const { access, spec } = context;
   const declared = declaredBy(spec);
   const reach = both(declared, await readDeclared(access.store));
   try {
     await writeDeclared(access.store, reach);
-    await mend(engine, await settingsOf(spec, access.signer, reach), told);
+    await mend(engine, await settingsOf(spec, access.signer, reach), report);
     // The policy of `configure` itself loses the names that were removed, but only after their removal.
-    if (!isDeepStrictEqual(reach, declared)) await mend(engine, await settingsOf(spec, access.signer, declared), told);
+    if (!isDeepStrictEqual(reach, declared))
+      await mend(engine, await settingsOf(spec, access.signer, declared), report);
     await writeDeclared(access.store, declared);
   } catch (error) {
     throw error instanceof EngineError && error.status === 403 ? refused(spec, error) : error;

@@ -32,12 +32,12 @@ export async function differencesOf(
 export async function mend(
   engine: EngineClient,
   settings: readonly Setting[],
-  told: (what: string) => void,
+  report: (what: string) => void,
 ): Promise<void> {
   for (const [setting] of await differing(engine, settings)) {
     const difference = await setting.differs(engine);
     if (difference === null) continue;
-    told(`${setting.what} ${difference}`);
+    report(`${setting.what} ${difference}`);
     await setting.mend(engine);
   }
 }

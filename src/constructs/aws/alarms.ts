@@ -70,7 +70,7 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
   healthyBelow('below_quorum', quorum, 1, `Fewer than ${quorum} nodes serve: ${command}.`);
 
   // Metrics that each node publishes once a minute; the alarm looks at the worst or the best of all nodes.
-  const told = (metricName: string, statistic: 'Maximum' | 'Minimum', threshold: number) => ({
+  const metric = (metricName: string, statistic: 'Maximum' | 'Minimum', threshold: number) => ({
     namespace: FIGURES_NAMESPACE,
     dimensions: { [FIGURES_DIMENSION]: environment },
     metricName,
@@ -80,13 +80,13 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
   alarm(
     'sealed',
     `A node is sealed, or its engine does not answer: ${command}.`,
-    told(FIGURE.sealed, 'Maximum', 0),
+    metric(FIGURE.sealed, 'Maximum', 0),
     PERIODS,
   );
-  const none = { ...told(FIGURE.leads, 'Maximum', 1), comparisonOperator: 'LessThanThreshold' };
+  const none = { ...metric(FIGURE.leads, 'Maximum', 1), comparisonOperator: 'LessThanThreshold' };
   alarm('no_leader', `No node leads: nothing can be written or read: ${command}.`, none, LEADERLESS_PERIODS);
   const ending = {
-    ...told(FIGURE.certificateDays, 'Minimum', CERTIFICATE_DAYS),
+    ...metric(FIGURE.certificateDays, 'Minimum', CERTIFICATE_DAYS),
     comparisonOperator: 'LessThanThreshold',
   };
   alarm(
@@ -96,7 +96,7 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
     PERIODS,
   );
   if (snapshotSeconds !== undefined) {
-    const stale = told(FIGURE.snapshotAge, 'Maximum', MISSED_SNAPSHOTS * snapshotSeconds + PERIOD_SECONDS);
+    const stale = metric(FIGURE.snapshotAge, 'Maximum', MISSED_SNAPSHOTS * snapshotSeconds + PERIOD_SECONDS);
     alarm('stale_snapshot', `Snapshots are not taken as they should be: ${command}.`, stale, PERIODS);
   }
   if (topicArn !== undefined) keyInDanger(scope, keyArns, topicArn);

@@ -71,7 +71,7 @@ export class MixedCluster {
         }),
       ),
     );
-    const told = await Promise.all(
+    const reported = await Promise.all(
       [this.server(address, ca), ...ours.values()].map((client) =>
         client.leader({ deadlineMs: ANSWER_MS }).then(
           ({ leader_address }) => leader_address,
@@ -79,7 +79,7 @@ export class MixedCluster {
         ),
       ),
     );
-    for (const leader of new Set(told.filter((one) => one !== ''))) {
+    for (const leader of new Set(reported.filter((one) => one !== ''))) {
       const own = URL.canParse(leader) ? ours.get(nodeAt(leader)) : undefined;
       const engine = own ?? this.server(leader, ca);
       const health = await engine.health({ deadlineMs: ANSWER_MS }).catch(() => null);

@@ -131,8 +131,8 @@ export function releasesOf(
   { engine }: Pick<ClusterSpec, 'engine'>,
   moments: readonly MembershipSighting[],
 ): { readonly before: Release; readonly after: Release } {
-  const told = moments.flatMap(({ nodes }) => nodes).filter((node) => node.version !== null);
-  const of = (ids: readonly string[]) => told.find(({ id }) => ids.includes(id))?.version ?? null;
+  const reported = moments.flatMap(({ nodes }) => nodes).filter((node) => node.version !== null);
+  const of = (ids: readonly string[]) => reported.find(({ id }) => ids.includes(id))?.version ?? null;
   return {
     before: { engine: engine.name, version: of(leaving) ?? of(established), nodes: [...established] },
     after: { engine: engine.name, version: engine.version, nodes: [...desired] },

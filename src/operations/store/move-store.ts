@@ -139,8 +139,8 @@ async function copyAll({ paths, name, from, here, target, location, signal, prog
       aborted,
     );
     if (!stays(LOCK)) await handOverLease(from, target);
-    const told = new Journal(target, { id: operation, kind: 'store-move', token: lock.token });
-    await told.record({ step: WHOLE, state: 'done', reason: `the store was moved from ${from.location}` });
+    const journal = new Journal(target, { id: operation, kind: 'store-move', token: lock.token });
+    await journal.record({ step: WHOLE, state: 'done', reason: `the store was moved from ${from.location}` });
     await lock.assertHeld();
     signal.throwIfAborted();
     await from.put(MOVED, encodeJson({ schema: 1, to: location }));

@@ -4,7 +4,7 @@ import { arm, armPath } from '../../cloud-clients/azure/index.js';
 import { isRefusal, MONOTONIC, nullOn, waitUntil, webRequest } from '../../lib/index.js';
 import { type AzureSite, QuorateError, reasonOf } from '../../schema/index.js';
 import type { Generation } from '../machines/records.js';
-import type { ServerProvider, Told } from '../machines/state-command.js';
+import type { ReportedState, ServerProvider } from '../machines/state-command.js';
 
 export const COMPUTE = 'api-version=2024-03-01';
 const LOCK = 'providers/Microsoft.Authorization/locks/quorate?api-version=2020-05-01';
@@ -14,7 +14,7 @@ const UNLOCK = { polls: 12, intervalMs: 10_000, deadlineMs: 900_000 };
 
 /** A subscription that the caller does not see has the same status, and proves nothing (law 9). */
 const GONE = ['ResourceNotFound', 'ResourceGroupNotFound'];
-const STATES: Readonly<Record<string, Told['state']>> = {
+const STATES: Readonly<Record<string, ReportedState['state']>> = {
   'PowerState/starting': 'running',
   'PowerState/running': 'running',
   'PowerState/stopped': 'stopped',

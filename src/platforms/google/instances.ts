@@ -3,10 +3,10 @@ import { googleApi } from '../../cloud-clients/google/index.js';
 import { isRefusal } from '../../lib/index.js';
 import { type GoogleSite, reasonOf } from '../../schema/index.js';
 import type { Generation } from '../machines/records.js';
-import type { ServerProvider, Told } from '../machines/state-command.js';
+import type { ReportedState, ServerProvider } from '../machines/state-command.js';
 
 /** A suspended instance, or one under repair, may continue with what it has in memory. */
-const STATES: Readonly<Record<string, Told['state']>> = {
+const STATES: Readonly<Record<string, ReportedState['state']>> = {
   PROVISIONING: 'running',
   STAGING: 'running',
   RUNNING: 'running',

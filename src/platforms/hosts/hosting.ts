@@ -46,8 +46,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       progress(`machine ${machine.id} was left on ${host.address} with old data, and is wiped`);
     }
     const id = newMachineId({ role: 'member', slot });
-    const told = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
-    const identity = identityDocument.parse(told);
+    const seedData = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
+    const identity = identityDocument.parse(seedData);
     const needs = { architecture: request.architecture, addresses: [address], port: identity.services?.port };
     await assertHostFit(shell, needs, waits ? null : address);
     const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);

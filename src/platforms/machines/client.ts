@@ -7,7 +7,7 @@ import { type ListedMachine, type Machine, noMachine, type PlatformClient } from
 import { consoleTail } from '../console-tail.js';
 import type { ClientOwner } from '../platform.js';
 import { Generations, type SetUp } from './records.js';
-import type { ServerProvider, Told } from './state-command.js';
+import type { ReportedState, ServerProvider } from './state-command.js';
 
 /** One answer of an agent is used for this long. */
 const PROBE_FRESH_MS = 500;
@@ -33,7 +33,7 @@ export class StockClient implements PlatformClient {
   readonly #records: Generations;
   readonly #pool = new SshPool();
   readonly #probed = new Recent<Health | null>(PROBE_FRESH_MS);
-  readonly #told = new Recent<Told>(PROVIDER_FRESH_MS);
+  readonly #reported = new Recent<ReportedState>(PROVIDER_FRESH_MS);
 
   constructor(
     private readonly owner: ClientOwner,
@@ -55,14 +55,14 @@ export class StockClient implements PlatformClient {
   }
 
   /** An answer of the agent shows that a machine runs. Only its provider can say that it does not (law 9). */
-  async explainedState(id: string): Promise<Told> {
+  async explainedState(id: string): Promise<ReportedState> {
     const all = await this.#records.machines();
     const record = all.find((one) => one.id === id);
     if (record === undefined) return { state: 'unknown' };
     if ((await this.#probe(record, all)) !== null) return { state: 'running' };
     if (record.deleted) return { state: 'gone' };
     const { state } = this.provider;
-    return state ? await this.#told.of(id, () => state(record)) : { state: 'unknown' };
+    return state ? await this.#reported.of(id, () => state(record)) : { state: 'unknown' };
   }
 
   async channel(id: string): Promise<AgentChannel> {

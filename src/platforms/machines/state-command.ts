@@ -10,14 +10,14 @@ const COMMAND_MS = 30_000;
 export type Answer = { readonly printed: string; readonly failure?: never } | { readonly failure: string };
 
 /** The state of a server, and why its provider could not tell. */
-export interface Told {
+export interface ReportedState {
   readonly state: MachineState;
   readonly failure?: string;
 }
 
 /** What the provider of the servers can be asked, beside what Terraform does. No question throws. */
 export interface ServerProvider {
-  readonly state?: ((generation: Generation) => Promise<Told>) | undefined;
+  readonly state?: ((generation: Generation) => Promise<ReportedState>) | undefined;
   /** What a server has written on its serial console. Without it, a server is verified with a word. */
   readonly console?: ((generation: Generation) => Promise<Answer>) | undefined;
   /** Forbids or allows the deletion of a server. Can be repeated. */
@@ -57,7 +57,7 @@ async function askProvider(command: string, dir: string, { name, zone, server }:
 }
 
 /** The state in a command's answer. A failure proves nothing: a provider that is unreachable has lost no server. */
-function stateIn(answer: Answer): Told {
+function stateIn(answer: Answer): ReportedState {
   if (answer.failure !== undefined) return { state: 'unknown', failure: answer.failure };
   const word = answer.printed.trim();
   if (word === 'running' || word === 'stopped' || word === 'gone' || word === 'unknown') return { state: word };

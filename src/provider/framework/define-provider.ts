@@ -42,7 +42,7 @@ export function defineProvider<A extends Attributes, TContext>(
     return configured.context;
   };
 
-  const told = async <R extends Told>(call: CallContext, what: string, work: Promise<R>): Promise<R> => {
+  const report = async <R extends Reported>(call: CallContext, what: string, work: Promise<R>): Promise<R> => {
     const response = await work;
     const refusal = refusalIn(response.diagnostics);
     // Terraform prints errors only right before it ends, when cdktf may have stopped reading: show this one now.
@@ -65,25 +65,25 @@ export function defineProvider<A extends Attributes, TContext>(
         configured = { context };
       }),
     ValidateResourceConfig: (request, call) =>
-      told(call, `validating ${request.type_name}`, find(request.type_name).validate(request, call, undefined)),
+      report(call, `validating ${request.type_name}`, find(request.type_name).validate(request, call, undefined)),
     UpgradeResourceState: (request, call) => find(request.type_name).upgrade(request, call, undefined),
     ReadResource: async (request, call) =>
-      told(call, `reading ${request.type_name}`, find(request.type_name).read(request, call, contextOf())),
+      report(call, `reading ${request.type_name}`, find(request.type_name).read(request, call, contextOf())),
     PlanResourceChange: async (request, call) => {
       const type = request.type_name;
-      const response = await told(call, `planning ${type}`, find(type).plan(request, call, contextOf()));
+      const response = await report(call, `planning ${type}`, find(type).plan(request, call, contextOf()));
       // No change is needed any more, so whatever made an earlier change fail is resolved.
       const isSettled = isDeepStrictEqual(response.planned_state, request.prior_state);
       if (isSettled) definition.heard?.(contextOf(), `changing ${type}`, null);
       return response;
     },
     ApplyResourceChange: async (request, call) =>
-      told(call, `changing ${request.type_name}`, find(request.type_name).apply(request, call, contextOf())),
+      report(call, `changing ${request.type_name}`, find(request.type_name).apply(request, call, contextOf())),
     ImportResourceState: async (request, call) => find(request.type_name).import(request, call, contextOf()),
   };
 }
 
-interface Told {
+interface Reported {
   readonly diagnostics: readonly Diagnostic[];
 }
 
@@ -98,7 +98,7 @@ function refusalIn(diagnostics: readonly Diagnostic[]): string | null {
   return errors.length === 0 ? null : errors.map(({ summary, detail }) => `${summary}\n${detail}`).join('\n');
 }
 
-async function diagnosed(call: CallContext, work: () => Promise<void>): Promise<Told> {
+async function diagnosed(call: CallContext, work: () => Promise<void>): Promise<Reported> {
   try {
     await call.run(work);
     return { diagnostics: [] };

@@ -80,7 +80,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       await bakeOnDemand(ctx, config.bake);
     }
     const { imagePath } = await bootable(environment.paths.images, config.image);
-    const told = seed.parse(JSON.parse(config.seed));
+    const seedData = seed.parse(JSON.parse(config.seed));
     const host = { ...config.login, address: config.host };
     // Terraform does not tell the machine that is replaced of a new name, login or host key.
     for (const old of await (await environment.platformClient()).machines()) {
@@ -95,7 +95,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       host,
       addresses: addressesOf(config),
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
-      seed: { ...told, access: { ...told.access, operator_key: await environment.operatorKey() } },
+      seed: { ...seedData, access: { ...seedData.access, operator_key: await environment.operatorKey() } },
       ...{ imagePath, address, waits, signal, progress },
     });
     await noteImage(environment.paths, config.image);

@@ -80,13 +80,13 @@ function subjectOf(raw: ResourceChange, around: () => Surroundings, masker: Mask
   const where = [text(GROUPS), text(REGIONS)].flatMap((one) =>
     one === undefined || one === name ? [] : [lastOf(one)],
   );
-  const isTold = raw.address.includes(name);
-  if (where.length === 0) return isTold ? undefined : masker.text(name);
+  const isReported = raw.address.includes(name);
+  if (where.length === 0) return isReported ? undefined : masker.text(name);
   const location = joined(
     where.map((one) => masker.text(one)),
     ', ',
   );
-  return isTold ? say`in ${location}` : say`${masker.text(name)} in ${location}`;
+  return isReported ? say`in ${location}` : say`${masker.text(name)} in ${location}`;
 }
 
 function isNameless({ kind, type }: Change): boolean {

@@ -82,10 +82,10 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
       const [, follower] = leaderAndFollower(before);
       await (await admin()).raft.removePeer(follower);
       // A node of OpenBao is not told that it was removed.
-      const told = ENGINE.name === 'vault' ? 'QRT-REMOVED' : 'QRT-NOT-A-VOTER';
+      const reported = ENGINE.name === 'vault' ? 'QRT-REMOVED' : 'QRT-NOT-A-VOTER';
       await until('the status says that the node is no member', async () => {
         const { problems } = await lab.status();
-        return problems.some(({ code }) => code === told) || { not: problems };
+        return problems.some(({ code }) => code === reported) || { not: problems };
       });
       const refused = await quorate('join', lab.environment, follower);
       expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-OLD-DATA') });

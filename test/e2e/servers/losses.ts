@@ -64,8 +64,8 @@ export function lostServer(scenario: Scenario): void {
     });
 
     const done = (await journalOf(team)).filter(({ result }) => result === 'done');
-    const told = [...new Set(done.map(({ who, kind }) => `${who.split('@')[0]} ${kind}`))];
+    const reported = [...new Set(done.map(({ who, kind }) => `${who.split('@')[0]} ${kind}`))];
     const expected = ['nobody deploy', 'nobody store-move', 'operator deploy', 'operator restore'];
-    expect(told.filter((one) => / (deploy|store-move|restore)$/.test(one))).toEqual(expected);
+    expect(reported.filter((one) => / (deploy|store-move|restore)$/.test(one))).toEqual(expected);
   });
 }

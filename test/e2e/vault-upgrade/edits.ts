@@ -27,7 +27,7 @@ export function edits({ lab, admin }: SharedLab): void {
     expect(outcome.exitCode, outcome.text).toBe(exitCode);
     return JSON.parse(outcome.stdout);
   };
-  const told = ({ findings }: Review) =>
+  const report = ({ findings }: Review) =>
     findings.map(({ code, title, detail }) => `${code} ${title} (${detail})`).join('\n');
 
   beforeAll(async () => {
@@ -47,13 +47,13 @@ export function edits({ lab, admin }: SharedLab): void {
       policies: policy('*', 'read', 'sudo'),
       authMethods: "{ apps: { type: 'approle' } }",
     });
-    expect(told(securityOnly(result))).toMatch(/QRV-IAM-WILDCARD policies.app .*read, sudo on path "\*"/);
-    expect(told(result)).toContain('QRV-ACCESS-LOST authMethods.approle is renamed to apps: deletes 2 roles');
+    expect(report(securityOnly(result))).toMatch(/QRV-IAM-WILDCARD policies.app .*read, sudo on path "\*"/);
+    expect(report(result)).toContain('QRV-ACCESS-LOST authMethods.approle is renamed to apps: deletes 2 roles');
   });
 
   test('each removal, one zone, an older TLS and another port have their own finding', async () => {
     const removed = { policies: '{}', authMethods: '{}', audit: 'undefined', snapshots: 'undefined' };
-    const text = told(
+    const text = report(
       await review(3, {
         ...removed,
         engine: "Engine.openbao('2.7.2')",
@@ -74,13 +74,13 @@ export function edits({ lab, admin }: SharedLab): void {
   });
 
   test('Shamir says that people must unseal', async () => {
-    expect(told(await review(3, { seal: 'Seal.shamir().after(Seal.transit())' }))).toContain(
+    expect(report(await review(3, { seal: 'Seal.shamir().after(Seal.transit())' }))).toContain(
       'seal: transit → shamir: people must unseal after every restart',
     );
   });
 
   test('a misspelled capability and another type of auth method are rejected in the plan', async () => {
-    const text = told(
+    const text = report(
       await review(4, { policies: policy('kv/app/*', 'raed'), authMethods: "{ approle: { type: 'jwt' } }" }),
     );
     expect(text).toMatch(/QRT-POLICY-INVALID.*"raed"/);

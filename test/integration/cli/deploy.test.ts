@@ -53,16 +53,16 @@ describe('quorate deploy', () => {
 
   test('tells the provider who approved the deploy: what the caller says, and the review that was approved', async () => {
     const out = path.join(project.dir, 'approved.json');
-    const told = path.join(project.dir, 'told');
+    const reported = path.join(project.dir, 'told');
     const variables = {
-      SMALL_COMMAND: `printf %s "$QUORATE_APPROVED_BY" > '${told}'`,
+      SMALL_COMMAND: `printf %s "$QUORATE_APPROVED_BY" > '${reported}'`,
       QUORATE_APPROVED_BY: 'Ann, #47',
     };
     await project.quorate(['review', '--stack', 'small', '--out', out], variables);
     const deployed = await project.quorate(['deploy', 'small', '--approved', out], variables);
     expect(deployed.exitCode, deployed.all).toBe(0);
     const { fingerprint } = JSON.parse(readFileSync(out, 'utf8'));
-    expect(readFileSync(told, 'utf8')).toBe(`Ann, #47; review ${fingerprint}`);
+    expect(readFileSync(reported, 'utf8')).toBe(`Ann, #47; review ${fingerprint}`);
   });
 
   test('Ctrl-C lets Terraform stop in order and save the state, and the output says so', async () => {

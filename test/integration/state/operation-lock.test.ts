@@ -129,14 +129,14 @@ describe('the operation lock', () => {
   ])('is not taken from a live holder by a caller whose clock is %s', async (_, skew) => {
     const store = new MemoryStore();
     const lock = await OperationLock.acquire(store, { operation, ttl: 3_000 });
-    const told: string[] = [];
+    const reported: string[] = [];
     const rival = OperationLock.acquire(store, {
       operation: 'deploy-2',
       clock: () => Date.now() + skew,
-      progress: (line) => told.push(line),
+      progress: (line) => reported.push(line),
     });
     await expect(rival).rejects.toMatchObject({ code: 'QRT-LOCKED' });
-    expect(told).toEqual([expect.stringContaining('it is watched for 3 s')]);
+    expect(reported).toEqual([expect.stringContaining('it is watched for 3 s')]);
     await lock.assertHeld();
     expect(lock.token).toBe(1);
     await lock.release();

@@ -32,7 +32,7 @@ const said = z.object({
 describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => {
   let dir: string;
   let world: World;
-  let told: z.infer<typeof said>;
+  let reported: z.infer<typeof said>;
 
   beforeAll(async () => {
     dir = await mkdtemp(path.join(tmpdir(), 'meeting-'));
@@ -52,7 +52,7 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
     const { exitCode, stdout, stderr } = await execa('ip', [...command, 'prod', key, REGION], options);
     expect(world.failures).toEqual([]);
     expect(exitCode, stderr).toBe(0);
-    told = said.parse(JSON.parse(stdout));
+    reported = said.parse(JSON.parse(stdout));
   }, LONG_MS);
   afterAll(async () => {
     await world?.close();
@@ -60,16 +60,16 @@ describe.runIf(HAS_MACHINES)('an instance with a real machine behind it', () => 
   }, LONG_MS);
 
   test('gets no request before a deploy has recorded its host key', () => {
-    expect(told.before).toContain('the SSH host key of');
+    expect(reported.before).toContain('the SSH host key of');
   });
 
   test('is known by the host key on its console, and gets its identity from the metadata service', () => {
-    expect(told.identity).toMatchObject({ machine_id: told.id, address: '10.20.0.4', zone: 'eu-west-1a' });
+    expect(reported.identity).toMatchObject({ machine_id: reported.id, address: '10.20.0.4', zone: 'eu-west-1a' });
   });
 
   test('cannot be terminated before it is released', () => {
-    expect(told.shielded).toContain('OperationNotPermitted');
-    expect(told.left).toEqual([]);
+    expect(reported.shielded).toContain('OperationNotPermitted');
+    expect(reported.left).toEqual([]);
   });
 
   test('leaves nothing of its machine behind when it is terminated', async () => {

@@ -12,7 +12,7 @@ import { preflight } from '../../../src/platforms/aws/preflight/preflight.js';
 import { withAws } from '../../support/aws/aws-server.js';
 import { LAUNCH } from '../../support/aws/launch-request.js';
 import { type Answer, refusal, Trouble } from '../../support/aws/trouble.js';
-import { REQUEST } from '../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../support/platforms/aws/preflight/fake-account.js';
 
 const REGION = 'eu-west-1';
 const ALIAS = 'alias/quorate-prod-seal';

@@ -45,7 +45,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
       reject: false,
     });
     endGitHub = () => github.kill();
-    const url = await new Promise<string>((told) => createInterface({ input: github.stdout }).once('line', told));
+    const url = await new Promise<string>((report) => createInterface({ input: github.stdout }).once('line', report));
     variables = {
       CI: 'true',
       GITHUB_ACTIONS: 'true',

@@ -185,8 +185,8 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
       'no alarm is raised by what was published',
       async () => {
         const all = await judged(false);
-        const told = all.every(({ values }) => values.slice(0, 2).every((value) => value !== undefined));
-        return told && raised(all).length === 0 ? all : { not: all };
+        const reported = all.every(({ values }) => values.slice(0, 2).every((value) => value !== undefined));
+        return reported && raised(all).length === 0 ? all : { not: all };
       },
       ALARMS_MS,
     );

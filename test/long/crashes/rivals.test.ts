@@ -69,10 +69,10 @@ describe('while one deploy is under way', () => {
   test('another one in another checkout is refused, with the holder of the lock, and changes nothing', async () => {
     const { exitCode, text } = await deploy(copy);
     expect(exitCode).toBe(1);
-    const told = unframed(text);
+    const reported = unframed(text);
     const { holder: held } = await lease();
-    expect(told).toContain(`QRT-LOCKED: ${original.store} is locked by ${held?.who} (process ${held?.pid},`);
-    expect(told).toContain(`since ${held?.since}`);
+    expect(reported).toContain(`QRT-LOCKED: ${original.store} is locked by ${held?.who} (process ${held?.pid},`);
+    expect(reported).toContain(`since ${held?.since}`);
     expect(await trailingLogs()).toBe(5_000);
   });
 

@@ -43,17 +43,17 @@ describe('a cluster whose shares are with people, and its standby environment', 
     for (const { id } of (await here.status()).nodes) await killMachine(here.access, id);
 
     const began = performance.now();
-    const told: string[] = [];
+    const reported: string[] = [];
     // Once to unseal the restored node, and once for the logins in the new environment.
     for (const share of [...shares, ...shares]) {
       const { exitCode, text } = await failover(share);
-      told.push(text);
+      reported.push(text);
       if (exitCode === 0) throw new Error(`the others joined without shares:\n${text}`);
       if (text.includes('QRT-UNSEAL-NEEDED')) break;
       expect(text).toContain('QRT-SHARE-NEEDED');
       expect(text).toContain('The next share holder runs the same command');
     }
-    expect(told.at(-1)).toContain(`quorate unseal ${there.environment}`);
+    expect(reported.at(-1)).toContain(`quorate unseal ${there.environment}`);
     await there.untilOpen(() => there.deploy());
     console.info(`taken over with people's shares in ${Math.round(performance.now() - began)} ms`);
     expect(await there.status()).toMatchObject({ healthy: true, voters: 3, cluster_id });

@@ -89,11 +89,11 @@ describe('machines and zones that lose their power again and again', () => {
   /** Expects that auditors are told of every loss, and how long it lasted. */
   async function expectEvidence(struck: readonly string[]): Promise<void> {
     const year = `${new Date().getUTCFullYear()}`;
-    const told = await until('the last loss is on record', async () => {
+    const reported = await until('the last loss is on record', async () => {
       const { stdout } = await lab.quorate(['evidence', lab.environment, '--year', year, '--json']);
       const { losses }: { losses: { machine: string; lasted_ms: number | null }[] } = JSON.parse(stdout);
       return losses.every(({ lasted_ms }) => lasted_ms !== null) ? losses : { not: losses };
     });
-    expect(told.map(({ machine }) => machine).toSorted()).toEqual(struck.toSorted());
+    expect(reported.map(({ machine }) => machine).toSorted()).toEqual(struck.toSorted());
   }
 });

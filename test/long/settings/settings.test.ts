@@ -167,8 +167,8 @@ describe.each(ENGINES)('the settings of %s, declared in the stack', (name) => {
     await (await admin()).policies.remove('quorate-observer');
     const { stdout } = await lab.quorate(['configure', lab.environment, '--json']);
     expect(JSON.parse(stdout)).toEqual({ mended: ['policy quorate-observer is missing'] });
-    const told = await readJournal(store);
-    expect(told.map(({ entry }) => entry.what?.type)).toContain('mend-settings');
+    const reported = await readJournal(store);
+    expect(reported.map(({ entry }) => entry.what?.type)).toContain('mend-settings');
   });
 
   // The last test: the quota stays.

@@ -106,7 +106,7 @@ export class CountingClient {
   }
 
   private async countOn(): Promise<void> {
-    let told = 0;
+    let reported = 0;
     while (this.running) {
       // A request that fails is no answer: clients repeat it.
       const found = await this.send('GET').catch(() => null);
@@ -114,15 +114,15 @@ export class CountingClient {
       if (found?.status === 403) this.token = await this.logIn().catch(() => this.token);
       const seen = found?.status === 404 ? { value: 0, version: 0 } : stateIn(found);
       if (seen !== null) {
-        if (seen.version < told) this.old.push(`told version ${told}, read ${seen.version}`);
+        if (seen.version < reported) this.old.push(`told version ${reported}, read ${seen.version}`);
         // With the version that it read, no late write can undo a later one.
         const body = { data: { value: seen.value + 1 }, options: { cas: seen.version } };
         const answer = await this.send('POST', body).catch(() => null);
         const { data } = written.safeParse(answer?.body);
         if (data) {
-          told = data.data.version;
+          reported = data.data.version;
           this.count = seen.value + 1;
-          if (this.count !== told) this.old.push(`counted to ${this.count} in ${told} writes`);
+          if (this.count !== reported) this.old.push(`counted to ${this.count} in ${reported} writes`);
         }
       }
       await delay(this.pauseMs);

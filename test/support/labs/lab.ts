@@ -181,8 +181,8 @@ export class Lab {
     variables: Readonly<Record<string, string>> = {},
     onLine?: (line: string) => void,
   ): Promise<Outcome> {
-    const told = onLine && { onLine };
-    return succeeded(await this.cdktf(['deploy', this.environment, '--auto-approve'], { variables, ...told }));
+    const reported = onLine && { onLine };
+    return succeeded(await this.cdktf(['deploy', this.environment, '--auto-approve'], { variables, ...reported }));
   }
 
   cdktf(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {

@@ -85,9 +85,9 @@ export class Reader {
       terminal.stdin.write(answer);
     });
     const [exitCode] = await once(terminal, 'close');
-    const told = `$ ${line}\n${shown.slice(-3_000)}`;
-    if (code !== null && !interrupt) expect(exitCode, told).toBe(code);
-    expect(says.test(shown.replaceAll(/\s+/g, ' ').trim()), `${says} in ${told}`).toBe(true);
+    const reported = `$ ${line}\n${shown.slice(-3_000)}`;
+    if (code !== null && !interrupt) expect(exitCode, reported).toBe(code);
+    expect(says.test(shown.replaceAll(/\s+/g, ' ').trim()), `${says} in ${reported}`).toBe(true);
     return shown;
   }
 

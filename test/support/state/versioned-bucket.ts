@@ -107,11 +107,11 @@ export class VersionedBucket {
 
   #allBelow(prefix: string): string {
     const found = this.#versions.filter(({ key }) => key.startsWith(prefix));
-    const told = found.map(({ key, id, body }) => {
+    const reported = found.map(({ key, id, body }) => {
       const kind = body ? 'Version' : 'DeleteMarker';
       const isLatest = this.#versions.find((version) => version.key === key)?.id === id;
       return `<${kind}><Key>${key}</Key><VersionId>${id}</VersionId><IsLatest>${isLatest}</IsLatest></${kind}>`;
     });
-    return `<ListVersionsResult>${told.join('')}</ListVersionsResult>`;
+    return `<ListVersionsResult>${reported.join('')}</ListVersionsResult>`;
   }
 }

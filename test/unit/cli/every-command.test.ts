@@ -184,16 +184,16 @@ describe.each(Object.keys(CHANGING))('quorate %s', (name) => {
   test('records in the journal who began it, when, and how it ended, and can be run again', async () => {
     const { dir, environment } = await deployedProject();
     const first = await run(dir, name);
-    const told = (await journalOf(environment)).filter(({ step }) => step === 'operation');
+    const reported = (await journalOf(environment)).filter(({ step }) => step === 'operation');
     expect(
-      told.map(({ state }) => state),
+      reported.map(({ state }) => state),
       first.stderr,
     ).toEqual(['started', first.exitCode === 0 ? 'done' : 'failed']);
-    for (const { kind, who, when } of told) {
+    for (const { kind, who, when } of reported) {
       expect({ kind, who }).toEqual({ kind: expect.stringMatching(/^[a-z-]+$/), who: expect.stringContaining('@') });
       expect(Date.parse(when)).toBeGreaterThan(0);
     }
-    if (first.exitCode !== 0) expect(told[1]?.result).toMatch(/\S/);
+    if (first.exitCode !== 0) expect(reported[1]?.result).toMatch(/\S/);
     const again = await run(dir, name);
     expect({ exitCode: again.exitCode, locked: again.stderr.includes('QRT-LOCKED') }).toEqual({
       exitCode: first.exitCode,

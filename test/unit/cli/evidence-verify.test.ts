@@ -52,9 +52,9 @@ describe('evidence verify', () => {
     const { exitCode, stdout, stderr } = await verify(join('audit', name));
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toContain(`evidence of test for ${YEAR}, signed by its operator ${data.collector} on ${YEAR}-`);
-    const told = JSON.parse((await verify(join('audit', name), ['--json'])).stdout);
-    expect(told).toMatchObject({ environment: 'test', year: YEAR, role: 'operator', proven: true });
-    expect(told).toMatchObject({
+    const reported = JSON.parse((await verify(join('audit', name), ['--json'])).stdout);
+    expect(reported).toMatchObject({ environment: 'test', year: YEAR, role: 'operator', proven: true });
+    expect(reported).toMatchObject({
       collector: data.collector,
       collected: expect.stringContaining(data.collected.slice(0, 16)),
     });

@@ -6,11 +6,11 @@ const USUAL = { port: 8200, isNamed: false };
 describe('Entry.virtualIp', () => {
   test('tells machines the address, a router id, and which listener serves which port', () => {
     const entry = Entry.virtualIp('10.0.0.10');
-    const told = { address: '10.0.0.10', router_id: 10 };
+    const reported = { address: '10.0.0.10', router_id: 10 };
     expect(entry.packages).toEqual(['keepalived']);
-    expect(entry.seedFor(USUAL)).toEqual({ virtual_ip: { ...told, port: 8200, node_port: 8200 } });
+    expect(entry.seedFor(USUAL)).toEqual({ virtual_ip: { ...reported, port: 8200, node_port: 8200 } });
     expect(entry.seedFor({ port: 443, isNamed: true })).toEqual({
-      virtual_ip: { ...told, port: 443, node_port: 8204 },
+      virtual_ip: { ...reported, port: 443, node_port: 8204 },
     });
   });
 

@@ -21,9 +21,9 @@ test.each([
   ['a move forward is in progress', VAULT, OPENBAO, OPENBAO, false],
   ['nothing happened', VAULT, VAULT, VAULT, false],
   ['the engine of the last deploy does not become active yet', OPENBAO, VAULT, OPENBAO, false],
-])('%s: %j in the state, %j deployed last, %j leads, state is corrected: %j', (_, known, asked, leading, told) => {
+])('%s: %j in the state, %j deployed last, %j leads, state is corrected: %j', (_, known, asked, leading, reported) => {
   const spec = { engine: asked, members: {} } as unknown as ClusterSpec;
-  expect('engine' in restoredSince({ engine: known }, spec, ledBy(leading))).toBe(told);
+  expect('engine' in restoredSince({ engine: known }, spec, ledBy(leading))).toBe(reported);
 });
 
 const sealedBy = (type: string, machine_id: string) =>
@@ -36,8 +36,8 @@ test.each([
   ['still on the machines that the state knows', 'transit', 'shamir', 'shamir', 'a-0', false],
   ['sealed by shares all along', 'shamir', 'shamir', 'shamir', 'a-1', false],
 ])('%s: %s in the state, %s deployed last, %s in custody, %s leads, state is corrected: %j', (...given) => {
-  const [, known, asked, recorded, active, told] = given;
+  const [, known, asked, recorded, active, reported] = given;
   const custody = { state: 'confirmed', clusterId: 'one', seal: recorded };
   const observation = { nodes: [], observed: { cluster: { active }, custody } } as unknown as Observation;
-  expect('seal' in restoredFromEscrow(sealedBy(known, 'a-0'), sealedBy(asked, active), observation)).toBe(told);
+  expect('seal' in restoredFromEscrow(sealedBy(known, 'a-0'), sealedBy(asked, active), observation)).toBe(reported);
 });

@@ -4,7 +4,7 @@ import { openEnvironment } from '../../../src/environment/index.js';
 import type { PreflightRequest } from '../../../src/platforms/index.js';
 import { checkDeployed } from '../../../src/provider/resources/preflight.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
-import { REQUEST } from '../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../support/platforms/aws/preflight/fake-account.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const DEPLOYED = { ...REQUEST, names: { key: 'ours', audit: 'logs' } };

@@ -8,12 +8,12 @@ import {
 } from '../../../src/rollout-report/index.js';
 import { BEGIN, upgrade } from './builders.js';
 
-type Told = boolean | null;
+type Reported = boolean | null;
 const NAMES = ['a-new', 'b-new', 'c-new', 'd-old'];
 
 /** The voters at one moment, each with what it told: live, not live, or nothing (null). */
-function poll(seconds: number, ...told: Told[]): MembershipSighting {
-  const nodes = told.map((live, index): NodeSighting => {
+function poll(seconds: number, ...reported: Reported[]): MembershipSighting {
+  const nodes = reported.map((live, index): NodeSighting => {
     return { id: NAMES[index] ?? 'e-old', member: 'voter', live, version: '1.21.1' };
   });
   return { at: BEGIN + seconds * 1_000, leader: 'a-new', nodes };

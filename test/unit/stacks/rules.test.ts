@@ -279,9 +279,9 @@ describe.each([
 
   it("replaces machines when their user data changes, except for the operators' key", () => {
     const machines = one('aws_instance.machines');
-    const told = JSON.parse(String(machines['user_data']));
+    const reported = JSON.parse(String(machines['user_data']));
     const birth = one('terraform_data.birth')['input'];
-    expect(birth).toEqual({ ...told, slot: '', access: { ...told.access, operator_key: '' } });
+    expect(birth).toEqual({ ...reported, slot: '', access: { ...reported.access, operator_key: '' } });
     expect(machines['lifecycle']).toEqual({
       create_before_destroy: true,
       ignore_changes: ['user_data'],

@@ -79,8 +79,8 @@ export function awaitDisks(ctx: PlanContext, nodes: readonly string[]): Decision
         const fault = nodeOf(ctx, id).report?.faults.find(({ kind }) => kind === 'disk');
         return fault ? [faultProblem(fault, { id }, ctx.desired.environment)] : [];
       });
-      const told = (what: 'message' | 'fix') => [...new Set(problems.map((problem) => problem[what]))].join(' ');
-      return held('QRT-DISK-HANGS', `${told('message')}.`, told('fix'));
+      const joined = (what: 'message' | 'fix') => [...new Set(problems.map((problem) => problem[what]))].join(' ');
+      return held('QRT-DISK-HANGS', `${joined('message')}.`, joined('fix'));
     },
   });
 }

@@ -49,7 +49,7 @@ const noFaults: Faults = {
 };
 
 /** EC2 finds a new instance by its tags within seconds. */
-const TOLD_MS = 120_000;
+const REPORTED_MS = 120_000;
 /** Booting takes half a minute; some instance types show their console minutes later. */
 const CONSOLE_MS = 600_000;
 const AGENT_MS = 120_000;
@@ -122,7 +122,7 @@ export class Ec2Client implements PlatformClient {
       this.#machines.forget();
       return await this.#machines.one(id);
     };
-    const machine = await waitUntil(find, { deadlineMs: TOLD_MS, intervalMs: POLL_MS, signal });
+    const machine = await waitUntil(find, { deadlineMs: REPORTED_MS, intervalMs: POLL_MS, signal });
     if (!machine) throw noMachine(this.props.environment, id);
     if (machine.enrolled === null) {
       const read = async () => hostKeyOnConsole(await ec2.consoleOutput(machine.instance));

@@ -56,13 +56,13 @@ export class Ec2Machines {
       untold.map(async (enrolled) => pinned(enrolled, await this.ec2.instance(enrolled.instance), Date.now())),
     );
     const released = new Set(all.filter((enrolled) => enrolled.released).map(({ instance }) => instance));
-    const told = tagged
+    const reported = tagged
       .filter(({ id }) => !released.has(id))
       .flatMap((instance) => {
         const enrolled = registry.find((known) => known.instance === instance.id);
         return enrolled ? [pinned(enrolled, instance, Date.now())] : (stranger(instance) ?? []);
       });
-    return [...told, ...asked];
+    return [...reported, ...asked];
   }
 }
 

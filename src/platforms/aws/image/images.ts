@@ -37,13 +37,13 @@ async function unlessFailed(waiting: Promise<Ec2Image>): Promise<Ec2Image | unde
 /** Waits until Amazon has finished the image. @throws QuorateError `QRT-BAKE-IMAGE` when it failed or never came. */
 export async function available({ ec2, time, signal, progress }: Ec2Context, id: string, digest: string) {
   const began = time.now();
-  let told = 0;
+  let reported = 0;
   const ended = await waitUntil(
     async () => {
       const image = (await imagesOf(ec2, digest)).find((one) => one.id === id);
       const minutes = Math.floor((time.now() - began) / 60_000);
-      if (minutes >= told + 5) {
-        told = minutes;
+      if (minutes >= reported + 5) {
+        reported = minutes;
         progress(`${id} is ${image?.state ?? 'not told of'} after ${minutes} minutes`);
       }
       return image?.state === 'available' || image?.state === 'failed' ? image : undefined;

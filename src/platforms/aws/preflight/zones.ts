@@ -81,8 +81,8 @@ export const checkLaunches: AccountCheck = async ({ request, account, ec2, missi
     }),
   );
   // A missing permission is missing in every zone: report it once.
-  const told = findings.flatMap((finding) => finding ?? []);
-  return told.filter(({ code }, index) => code !== 'QRT-PERMISSION' || index === 0);
+  const reported = findings.flatMap((finding) => finding ?? []);
+  return reported.filter(({ code }, index) => code !== 'QRT-PERMISSION' || index === 0);
 };
 
 /** Checks further permissions with dry runs. */

@@ -129,12 +129,12 @@ describe.each(CLOUDS)(
         join(dir, 'hcl'),
         `disable_mlock = true\nstorage "file" { path = "${dir}/data" }\nlistener "unix" { address = "${socket}" }\n${stanza}`,
       );
-      const told = Object.entries(own.variables).map(([variable, value]) => [
+      const reported = Object.entries(own.variables).map(([variable, value]) => [
         variable,
         value.replace(String(CREDENTIALS_PORT), String(port)),
       ]);
       const { HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE } = front().variables;
-      const env = { HOME: dir, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE, ...Object.fromEntries(told) };
+      const env = { HOME: dir, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE, ...Object.fromEntries(reported) };
       const ask = (path: string, ...more: string[]) =>
         execa('curl', ['-sf', '--unix-socket', socket, `http://engine/v1/sys/${path}`, ...more]);
       async function run(work: () => Promise<unknown>): Promise<void> {

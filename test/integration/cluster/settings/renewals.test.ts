@@ -43,12 +43,12 @@ describe.runIf(HAS_VAULT)('the issuer of a cluster on a real engine', () => {
     return client;
   };
   const keep = async (of = wanted) => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const all = await settingsOf(of, signer, { policies: [], auth_methods: [] });
     // The audit device writes into a directory that only an agent makes.
     const settings = all.filter(({ what }) => !what.startsWith('audit device'));
-    await mend(root, settings, (what) => told.push(what));
-    return told;
+    await mend(root, settings, (what) => reported.push(what));
+    return reported;
   };
   const present = async () => String((await root.read(`${RENEWAL_MOUNT}/cert/ca`))?.['certificate']);
   const login = async (stolen: StolenIssuer, names: readonly string[], role = 'agent', commonName = MEMBER) => {

@@ -122,8 +122,8 @@ describe('a cluster on AWS', () => {
     expect(valuesOf(stack, 'aws_ec2_instance_connect_endpoint.operators')['security_group_ids']).toEqual([
       '${aws_security_group.instance_connect.id}',
     ]);
-    const told = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
-    expect(told.access.operators).toEqual([...BASE.operators, told.access.members[0]]);
+    const reported = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
+    expect(reported.access.operators).toEqual([...BASE.operators, reported.access.members[0]]);
   });
 
   it('reaches the builder through the same endpoint, and gives it the same tags as everything else', () => {
@@ -184,8 +184,8 @@ describe('a cluster on AWS', () => {
   it('lets clients of a public load balancer through the packet filter of the machines, with their own addresses', () => {
     const publicBalancer = { subnetIds: ['subnet-7', 'subnet-8', 'subnet-9'], allow: ['203.0.113.0/24'] };
     const stack = stackWith({ vpc: NETWORK, publicBalancer });
-    const told = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
-    expect(told.access.balancers).toEqual(expect.arrayContaining(['203.0.113.0/24', NETWORK.cidr]));
+    const reported = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
+    expect(reported.access.balancers).toEqual(expect.arrayContaining(['203.0.113.0/24', NETWORK.cidr]));
   });
 
   it('destroys machines before the rules, routes and endpoints that they need', () => {

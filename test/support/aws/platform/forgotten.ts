@@ -51,12 +51,12 @@ export class Forgotten {
 
   /** S3 takes a lock for every versioned bucket, the emulator only for an empty one. */
   async #lock(bucket: string, question: Question, pass: Pass): Promise<Answer> {
-    const told = await pass(question);
-    const said = told.body.toString();
-    if (/NoSuchBucket|InvalidBucketState/.test(said)) return told;
+    const reported = await pass(question);
+    const said = reported.body.toString();
+    if (/NoSuchBucket|InvalidBucketState/.test(said)) return reported;
     if (question.method === 'PUT') this.#locks.set(bucket, question.body);
     const body = question.method === 'PUT' ? '' : this.#locks.get(bucket);
-    return body === undefined ? told : { status: 200, headers: { 'content-type': 'application/xml' }, body };
+    return body === undefined ? reported : { status: 200, headers: { 'content-type': 'application/xml' }, body };
   }
 }
 

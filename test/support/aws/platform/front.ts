@@ -65,9 +65,9 @@ export function front(
         return withHealth(await pass(question), asked, balancer.states());
       case 'DeregisterTargets': {
         // Amazon documents success for a target that does not exist.
-        const told = await pass(question);
+        const reported = await pass(question);
         const done = '<DeregisterTargetsResponse><DeregisterTargetsResult/></DeregisterTargetsResponse>';
-        return told.body.includes('InvalidTarget') ? answer(done) : told;
+        return reported.body.includes('InvalidTarget') ? answer(done) : reported;
       }
       case 'RunInstances': {
         const token = asked.get('ClientToken') ?? '';
@@ -90,8 +90,8 @@ export function front(
         return await pass(question);
       }
       case 'DescribeLoadBalancers': {
-        const told = await pass(question);
-        return rewritten(told, (text) => text.replaceAll(/(<DNSName>)[^<]+/g, `$1${BALANCER_NAME}`));
+        const reported = await pass(question);
+        return rewritten(reported, (text) => text.replaceAll(/(<DNSName>)[^<]+/g, `$1${BALANCER_NAME}`));
       }
       case 'TerminateInstances': {
         const id = asked.get('InstanceId.1') ?? '';
@@ -149,10 +149,11 @@ function consoleOutput(id: string, text: string): string {
 }
 
 /** The emulator knows which targets are registered. The load balancer knows their health, and which ones still drain. */
-function withHealth(told: Answer, asked: URLSearchParams, states: ReadonlyMap<string, string>): Answer {
-  if (told.status !== 200) return told;
+function withHealth(reported: Answer, asked: URLSearchParams, states: ReadonlyMap<string, string>): Answer {
+  if (reported.status !== 200) return reported;
   const one = asked.get('Targets.member.1.Id');
-  if (one !== null) return rewritten(told, (text) => text.replace('>healthy<', `>${states.get(one) ?? 'initial'}<`));
+  if (one !== null)
+    return rewritten(reported, (text) => text.replace('>healthy<', `>${states.get(one) ?? 'initial'}<`));
   return answer(targetHealth(states));
 }
 

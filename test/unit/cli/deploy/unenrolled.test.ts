@@ -7,7 +7,7 @@ import { environmentOf } from '../../../../src/environment/project.js';
 import { Ec2Client } from '../../../../src/platforms/aws/client/client.js';
 import { aws } from '../../../../src/platforms/aws/platform.js';
 import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
-import { ENROLLED, ID, ToldEc2 } from '../../../support/platforms/aws/client/told-ec2.js';
+import { ENROLLED, FakeEc2, ID } from '../../../support/platforms/aws/client/fake-ec2.js';
 
 test('a destroy lifts the protection of its machines without a member, and of no others', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'unenrolled-'));
@@ -15,8 +15,8 @@ test('a destroy lifts the protection of its machines without a member, and of no
   const environment = environmentOf(cwd, 'prod');
   await environment.moveSite({ type: 'ec2', region: 'eu-west-1' });
   const [unenrolled, notInPlan] = ['i-00000000011111111', 'i-00000000022222222'];
-  const ec2 = new ToldEc2();
-  ec2.tagged.push(...[ID, unenrolled, notInPlan].map((id) => ToldEc2.instance(id)));
+  const ec2 = new FakeEc2();
+  ec2.tagged.push(...[ID, unenrolled, notInPlan].map((id) => FakeEc2.instance(id)));
   const registry = new MachineRegistry(environment.store);
   await registry.add(ENROLLED);
   const unused = { groups: { targetsOf: async () => null }, operatorKey: async () => '' };

@@ -16,10 +16,10 @@ function work(change: Parameters<typeof spec>[1]) {
 
 it('an empty engine gets all that is declared, the audit device before anything else', async () => {
   const engine = new FakeSettings();
-  const told: string[] = [];
-  await keepSettings(work(DECLARED), engine.client(), (difference) => told.push(difference));
-  expect(told[0]).toBe('audit device quorate-file is missing');
-  expect(told[1]).toBe('policy quorate-configure is missing');
+  const reported: string[] = [];
+  await keepSettings(work(DECLARED), engine.client(), (difference) => reported.push(difference));
+  expect(reported[0]).toBe('audit device quorate-file is missing');
+  expect(reported[1]).toBe('policy quorate-configure is missing');
   expect(engine.policies.get('app')).toBe('path "kv/*" {}');
   expect(engine.methods.get('approle/')).toMatchObject({ type: 'approle', config: { max_lease_ttl: 3600 } });
 });

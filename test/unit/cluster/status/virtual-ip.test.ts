@@ -9,7 +9,7 @@ function node(id: string, holds: boolean, { address = ADDRESS, code = 429 } = {}
   return { machine: { id, state: 'running' }, status: { ...status, engine: { health_code: code } } };
 }
 
-function told(...nodes: object[]) {
+function notify(...nodes: object[]) {
   const observation = { nodes } as unknown as Observation;
   const report = virtualIpOf({ balancer_address: ADDRESS, port: null }, observation);
   return { holders: report.virtual_ip?.holders, codes: virtualIpProblems(report, observation).map(({ code }) => code) };
@@ -17,19 +17,19 @@ function told(...nodes: object[]) {
 
 test('one holder is no problem, also beside the holder of a former address', () => {
   const former = node('c', true, { address: '10.0.0.9' });
-  expect(told(node('a', false), node('b', true), former)).toEqual({ holders: ['b'], codes: [] });
+  expect(notify(node('a', false), node('b', true), former)).toEqual({ holders: ['b'], codes: [] });
 });
 
 test('two holders are reported, and none while a node serves', () => {
-  expect(told(node('a', true), node('b', true)).codes).toEqual(['QRT-VIRTUAL-IP-SPLIT']);
-  expect(told(node('a', false), node('b', false)).codes).toEqual(['QRT-VIRTUAL-IP-FREE']);
+  expect(notify(node('a', true), node('b', true)).codes).toEqual(['QRT-VIRTUAL-IP-SPLIT']);
+  expect(notify(node('a', false), node('b', false)).codes).toEqual(['QRT-VIRTUAL-IP-FREE']);
 });
 
 test('no holder is no problem of its own while all are sealed, or one that may hold it is silent', () => {
-  expect(told(node('a', false, { code: 503 })).codes).toEqual([]);
-  expect(told(node('a', false), { machine: { id: 'b', state: 'unknown' }, status: null }).codes).toEqual([]);
+  expect(notify(node('a', false, { code: 503 })).codes).toEqual([]);
+  expect(notify(node('a', false), { machine: { id: 'b', state: 'unknown' }, status: null }).codes).toEqual([]);
 });
 
 test('a cluster without a virtual IP address has nothing of it in its status', () => {
-  expect(told({ machine: { id: 'a' }, status: { identity: {} } })).toEqual({ holders: undefined, codes: [] });
+  expect(notify({ machine: { id: 'a' }, status: { identity: {} } })).toEqual({ holders: undefined, codes: [] });
 });

@@ -18,10 +18,10 @@ const names = ['vault.example.com'];
 
 let dir: string;
 let environment: Environment;
-let told: string[];
+let reported: string[];
 beforeEach(async () => {
   ({ dir, environment } = await deployedProject());
-  told = [];
+  reported = [];
   vi.useFakeTimers({ toFake: ['Date'] });
 });
 afterEach(() => vi.useRealTimers());
@@ -31,7 +31,7 @@ const serial = async () =>
   new X509Certificate((await namesCertificate(environment.working))?.certificate ?? '').serialNumber;
 const source = (change: object) => ({ command: null, certificate: null, key: null, roots: 'root.pem', ...change });
 const renew = (names_certificate: ReturnType<typeof source> | null, reissue = false) =>
-  renewNamesCertificate(environment, spec(THREE, { names, names_certificate }), (line) => told.push(line), reissue);
+  renewNamesCertificate(environment, spec(THREE, { names, names_certificate }), (line) => reported.push(line), reissue);
 const due = (names_certificate: ReturnType<typeof source>) =>
   namesCertificateDue(environment, spec(THREE, { names, names_certificate }));
 
@@ -56,7 +56,7 @@ test('a command that fails stops nothing while the present certificate is good, 
   later(61);
   await renew(source({ command: ['false'] }));
   expect(await serial()).toBe(first);
-  expect(told.join()).toContain('the current one stays in use');
+  expect(reported.join()).toContain('the current one stays in use');
   await expect(renew(source({ command: ['false'] }), true)).rejects.toMatchObject({ code: 'QRT-NAMES-CERTIFICATE' });
   later(30);
   await expect(renew(source({ command: ['false'] }))).rejects.toMatchObject({ code: 'QRT-NAMES-CERTIFICATE' });
@@ -83,7 +83,7 @@ test('files are taken when they hold another certificate; where they are not, th
   const elsewhere = source({ certificate: 'gone.pem', key: 'gone.key' });
   await renew(elsewhere);
   expect([await serial(), await due(elsewhere)]).toEqual([second, null]);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   writeFileSync(path.join(dir, 'leaf.pem'), 'no certificate');
   const onFailure = vi.fn();
   await renewNamesCertificate(environment, spec(THREE, { names, names_certificate: files }), vi.fn(), false, onFailure);

@@ -18,9 +18,9 @@ async function outage(stopped: number, lost: readonly number[] = [], movedTo: st
   const declaredLost = lost.map((index) => ids[index] ?? '');
   await new OpStateStore(environment.store).write({ ...NO_OP_STATE, lastServers, declaredLost, movedTo });
   await Promise.all(ids.slice(0, stopped).map((id) => driver.stop(id)));
-  const told: string[] = [];
-  await startAfterOutage(environment, (line) => told.push(line));
-  return { told, states: await Promise.all(ids.map((id) => driver.state(id))) };
+  const reported: string[] = [];
+  await startAfterOutage(environment, (line) => reported.push(line));
+  return { told: reported, states: await Promise.all(ids.map((id) => driver.state(id))) };
 }
 
 test('machines with the only data are started, also when the deploy replaces them', async () => {

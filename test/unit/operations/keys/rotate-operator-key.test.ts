@@ -13,14 +13,14 @@ const keyPair = z.object({ privateKey: z.string(), publicKey: z.string() });
 
 let environment: Environment;
 /** The keys that each machine was told to accept, in order. */
-let told: [id: string, keys: readonly string[]][];
+let reported: [id: string, keys: readonly string[]][];
 /** The machine that does not answer. */
 let silent: string | null;
 
 beforeEach(async () => {
   const dir = await temporaryDir();
   vi.stubEnv('XDG_RUNTIME_DIR', dir);
-  told = [];
+  reported = [];
   silent = null;
   const real = openEnvironment(dir, 'lab');
   environment = {
@@ -33,7 +33,7 @@ beforeEach(async () => {
       ({
         admitOperators: async (keys: readonly string[]) => {
           if (id === silent) throw new Error('it does not answer');
-          told.push([id, keys]);
+          reported.push([id, keys]);
         },
       }) as unknown as Awaited<ReturnType<Environment['agent']>>,
   };
@@ -52,7 +52,7 @@ it('makes machines accept both keys before it uses the new one, and removes the 
   expect(machines).toEqual(IDS);
   expect(public_key).not.toBe(old);
   expect(await current()).toBe(public_key);
-  expect(told).toEqual([...IDS.map((id) => [id, [old, public_key]]), ...IDS.map((id) => [id, [public_key]])]);
+  expect(reported).toEqual([...IDS.map((id) => [id, [old, public_key]]), ...IDS.map((id) => [id, [public_key]])]);
 });
 
 it('keeps the old key while a machine does not answer, and later continues with the same new one', async () => {
@@ -60,8 +60,8 @@ it('keeps the old key while a machine does not answer, and later continues with 
   silent = 'b-00000002';
   await expect(rotate()).rejects.toMatchObject({ code: 'QRT-OPERATOR-KEY' });
   expect(await current()).toBe(old);
-  expect(told).toHaveLength(1);
-  const offered = told[0]?.[1][1];
+  expect(reported).toHaveLength(1);
+  const offered = reported[0]?.[1][1];
   silent = null;
   expect((await rotate()).public_key).toBe(offered);
 });
@@ -75,7 +75,7 @@ it('only removes the old key if it was interrupted after the change of keys', as
   });
   await expect(rotate({ ...environment, agent: writes })).rejects.toThrow('killed');
   const changed = await current();
-  told = [];
+  reported = [];
   expect((await rotate()).public_key).toBe(changed);
-  expect(told).toEqual(IDS.map((id) => [id, [changed]]));
+  expect(reported).toEqual(IDS.map((id) => [id, [changed]]));
 });

@@ -74,8 +74,8 @@ test.each(KINDS)('an environment with $driver machines accepts an image for the 
 
 test.each(KINDS)('with $driver machines, the plan of an image of the form $other has a warning', async (kind) => {
   const resource = await projectWith(kind.driver);
-  const told = kindsRefusedBy(await resource.plan(null, { ...CONFIG, form: kind.other }));
-  expect(told).toMatchObject([{ severity: 'WARNING', detail: expect.stringContaining(kind.fix) }]);
+  const reported = kindsRefusedBy(await resource.plan(null, { ...CONFIG, form: kind.other }));
+  expect(reported).toMatchObject([{ severity: 'WARNING', detail: expect.stringContaining(kind.fix) }]);
 });
 
 test.each(KINDS)('with $driver machines, an image of the form $other is refused before it is baked', async (kind) => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { AccountFinding } from '../../../../src/platforms/aws/preflight/finding.js';
 import { preflightBy } from '../../../../src/provider/resources/preflight.js';
 import { quoratePreflight } from '../../../../src/schema/resources/index.js';
-import { REQUEST } from '../../../support/platforms/aws/preflight/told-account.js';
+import { REQUEST } from '../../../support/platforms/aws/preflight/fake-account.js';
 import { called } from '../../../support/provider/resources/harness.js';
 
 const REFUSAL: AccountFinding = {
@@ -63,10 +63,10 @@ test('a review is not refused for permissions that only deploys need', async () 
       ),
       '/nowhere',
     ).plan(null, REQUEST);
-  const told = async (plansOnly: boolean) =>
+  const report = async (plansOnly: boolean) =>
     (await planned(plansOnly)).diagnostics?.map(({ summary }) => summary.split(':')[0]);
-  expect(await told(false)).toEqual(['QRT-PERMISSION', 'QRT-QUOTA']);
-  expect(await told(true)).toEqual(['QRT-QUOTA']);
+  expect(await report(false)).toEqual(['QRT-PERMISSION', 'QRT-QUOTA']);
+  expect(await report(true)).toEqual(['QRT-QUOTA']);
 });
 
 test('a default disk size is for new environments, and deployed ones keep theirs', async () => {

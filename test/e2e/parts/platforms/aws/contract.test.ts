@@ -7,7 +7,7 @@ import { nodeIdOf } from '../../../../../src/schema/index.js';
 import { withAws } from '../../../../support/aws/aws-server.js';
 import { LAUNCH } from '../../../../support/aws/launch-request.js';
 import { temporaryDir } from '../../../../support/lib/helpers.js';
-import { ENROLLED } from '../../../../support/platforms/aws/client/told-ec2.js';
+import { ENROLLED } from '../../../../support/platforms/aws/client/fake-ec2.js';
 import { platformContract } from '../../../../support/platforms/contract.js';
 
 const server = withAws();

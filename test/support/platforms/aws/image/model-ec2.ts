@@ -86,13 +86,13 @@ export class ModelEc2 implements Ec2 {
 
   instancesTagged(tags: Tags): Promise<Ec2Instance[]> {
     return this.#call('instancesTagged', () =>
-      this.machines.filter((one) => this.#isTold(one) && hasTags(one.tags, tags)).map((one) => this.#instance(one)),
+      this.machines.filter((one) => this.#isReported(one) && hasTags(one.tags, tags)).map((one) => this.#instance(one)),
     );
   }
 
   instance(id: string): Promise<Ec2Instance | undefined> {
     return this.#call('instance', () => {
-      const found = this.machines.find((one) => one.id === id && this.#isTold(one));
+      const found = this.machines.find((one) => one.id === id && this.#isReported(one));
       return found && this.#instance(found);
     });
   }
@@ -262,7 +262,7 @@ export class ModelEc2 implements Ec2 {
     };
   }
 
-  #isTold({ bornAt }: Machine): boolean {
+  #isReported({ bornAt }: Machine): boolean {
     return this.time.now() >= bornAt + this.lag;
   }
 

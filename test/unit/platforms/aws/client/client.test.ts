@@ -4,19 +4,19 @@ import { Ec2Client } from '../../../../../src/platforms/aws/client/client.js';
 import { consoleTail } from '../../../../../src/platforms/console-tail.js';
 import { MachineRegistry } from '../../../../../src/platforms/machine-registry.js';
 import { HOST_KEY_ON_CONSOLE } from '../../../../../src/schema/index.js';
-import { ENROLLED, HOST_KEY, ID, MACHINE, ToldEc2 } from '../../../../support/platforms/aws/client/told-ec2.js';
+import { ENROLLED, FakeEc2, HOST_KEY, ID, MACHINE } from '../../../../support/platforms/aws/client/fake-ec2.js';
 import { MemoryStore } from '../../../../support/state/memory-store.js';
 
 describe('machines on EC2', () => {
-  let ec2: ToldEc2;
+  let ec2: FakeEc2;
   let registry: MachineRegistry;
   let group: TargetGroup | null;
   let client: Ec2Client;
   const met = async () => await registry.add({ ...ENROLLED, pinned_at: new Date().toISOString() });
 
   beforeEach(() => {
-    ec2 = new ToldEc2();
-    ec2.tagged.push(ToldEc2.instance(ID));
+    ec2 = new FakeEc2();
+    ec2.tagged.push(FakeEc2.instance(ID));
     registry = new MachineRegistry(new MemoryStore());
     group = null;
     const groups = { targetsOf: async () => group };
@@ -59,7 +59,7 @@ describe('machines on EC2', () => {
     const starts = () => ec2.asked.filter((asked) => asked.startsWith('start'));
     await client.start(MACHINE, AbortSignal.timeout(500));
     expect(starts()).toEqual([]);
-    ec2.tagged.splice(0, 1, ToldEc2.instance(ID, { state: 'stopped' }));
+    ec2.tagged.splice(0, 1, FakeEc2.instance(ID, { state: 'stopped' }));
     // No agent answers here.
     await expect(client.start(MACHINE, AbortSignal.timeout(500))).rejects.toThrow();
     expect(starts()).toEqual([`start ${ID}`]);

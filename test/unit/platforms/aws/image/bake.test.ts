@@ -248,11 +248,11 @@ describe('a bake from an AMI of the user’s own', () => {
 describe('a bake in trouble', () => {
   it('waits an hour for an image that is pending, and says so', async () => {
     ec2.imageTakes = 3_600_000;
-    const told: string[] = [];
+    const reported: string[] = [];
     const began = time.now();
-    await bake({ progress: (line) => told.push(line) });
+    await bake({ progress: (line) => reported.push(line) });
     expect(time.now() - began).toBeGreaterThanOrEqual(3_600_000);
-    expect(told.filter((line) => line.includes('is pending after')).length).toBeGreaterThan(5);
+    expect(reported.filter((line) => line.includes('is pending after')).length).toBeGreaterThan(5);
     expectOnlyTheImage();
   });
 

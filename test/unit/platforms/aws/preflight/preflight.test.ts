@@ -1,37 +1,37 @@
 import { describe, expect, test } from 'vitest';
 import { preflight } from '../../../../../src/platforms/aws/preflight/preflight.js';
-import { OTHER_IMAGE, REQUEST, ToldAccount } from '../../../../support/platforms/aws/preflight/told-account.js';
+import { FakeAccount, OTHER_IMAGE, REQUEST } from '../../../../support/platforms/aws/preflight/fake-account.js';
 
 const SLOTS = REQUEST.slots;
-const observe = (account: ToldAccount, change: Partial<typeof REQUEST> = {}) =>
+const observe = (account: FakeAccount, change: Partial<typeof REQUEST> = {}) =>
   preflight({ ...REQUEST, ...change }, account.open);
 
 describe('the check of the AWS account before a deploy', () => {
   test('finds nothing where there is room for everything', async () => {
-    expect(await observe(new ToldAccount())).toEqual([]);
+    expect(await observe(new FakeAccount())).toEqual([]);
   });
 
   test('only asks for the keys when no new machine is needed', async () => {
-    const account = new ToldAccount().has(SLOTS);
+    const account = new FakeAccount().has(SLOTS);
     expect(await observe(account)).toEqual([]);
     expect(new Set(account.asked)).toEqual(new Set(['key']));
   });
 
   test('refuses to bake from an AMI that is not there, unless the image is baked already', async () => {
     const change = { base_image_id: 'ami-0123456789abcdef0' };
-    expect(await observe(new ToldAccount(), change)).toMatchObject([{ severity: 'error', code: 'QRT-BASE-IMAGE' }]);
-    expect(await observe(new ToldAccount().has(SLOTS), change)).toEqual([]);
+    expect(await observe(new FakeAccount(), change)).toMatchObject([{ severity: 'error', code: 'QRT-BASE-IMAGE' }]);
+    expect(await observe(new FakeAccount().has(SLOTS), change)).toEqual([]);
   });
 
   test('tries a launch with a volume that is large enough for the image', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.imageSize = 30;
     expect(await observe(account)).toEqual([]);
     expect(account.asked).toContain('launch');
   });
 
   test('counts new machines beside all running ones, and refuses more than the quota allows', async () => {
-    const account = new ToldAccount().has(SLOTS, OTHER_IMAGE);
+    const account = new FakeAccount().has(SLOTS, OTHER_IMAGE);
     account.running.push('c5.4xlarge', 'g5.xlarge', 'inf2.xlarge', 'x2idn.xlarge', 'p4d.24xlarge');
     account.quotas['L-1216C47A'] = 36;
     expect(await observe(account)).toEqual([]);
@@ -46,7 +46,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('counts only the missing machines for a repair', async () => {
-    const account = new ToldAccount().has(['a', 'b', 'c', 'd']);
+    const account = new FakeAccount().has(['a', 'b', 'c', 'd']);
     account.quotas['L-1216C47A'] = 10;
     expect(await observe(account)).toEqual([]);
     account.quotas['L-1216C47A'] = 9;
@@ -54,7 +54,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('warns at the first deploy that a rollout would not fit', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.quotas['L-1216C47A'] = 19;
     expect(await observe(account)).toMatchObject([{ severity: 'warning', code: 'QRT-QUOTA' }]);
     account.quotas['L-1216C47A'] = 20;
@@ -70,25 +70,25 @@ describe('the check of the AWS account before a deploy', () => {
     ['im4gn.large', 'L-1216C47A'],
     ['c7i.large', 'L-1216C47A'],
   ])('checks %s against the quota %s of its family', async (instance_type, code) => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.quotas = { [code]: 1 };
     const [finding] = await observe(account, { instance_type });
     expect(finding?.message).toContain(`quota ${code}`);
   });
 
   test('needs an address in each subnet for every new machine, and at the first deploy for endpoints too', async () => {
-    const first = new ToldAccount();
+    const first = new FakeAccount();
     first.free = { 'subnet-1': 6, 'subnet-2': 5, 'subnet-3': 5 };
     expect((await observe(first)).map(({ message }) => message)).toEqual([
       'subnet-2 in eu-west-1b has 5 free addresses; expected 6, for 2 new machines in addition to the existing ones',
     ]);
-    const rollout = new ToldAccount().has(SLOTS, OTHER_IMAGE);
+    const rollout = new FakeAccount().has(SLOTS, OTHER_IMAGE);
     rollout.free = { 'subnet-1': 2, 'subnet-2': 2, 'subnet-3': 0 };
     expect(await observe(rollout)).toMatchObject([{ severity: 'error', code: 'QRT-SUBNET-FULL' }]);
   });
 
   test('checks the quota of networks, and no subnet, before the subnets are made', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     const own = { own_network: true, subnet_ids: null };
     expect(await observe(account, own)).toEqual([]);
     expect(account.asked).not.toContain('subnets');
@@ -98,13 +98,13 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('does not ask for room for a network in which machines of the environment run', async () => {
-    const account = new ToldAccount().has(['a']);
+    const account = new FakeAccount().has(['a']);
     account.networks = 5;
     expect(await observe(account, { own_network: true, subnet_ids: null })).toEqual([]);
   });
 
   test('refuses a zone that does not offer the type, and a type of another architecture', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.offered = ['eu-west-1a', 'eu-west-1b'];
     expect((await observe(account)).map(({ message }) => message)).toEqual([
       'm6i.large is not offered in eu-west-1c; in eu-west-1 it is in eu-west-1a, eu-west-1b',
@@ -114,7 +114,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('takes Graviton for an image of arm64, and nothing else', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     expect(await observe(account, { architecture: 'arm64', instance_type: 'm7g.large' })).toEqual([]);
     expect(await observe(account, { architecture: 'arm64' })).toMatchObject([
       { message: 'm6i.large is not a arm64 instance type' },
@@ -122,7 +122,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('refuses a zone in which EC2 has no capacity now', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.launches = { 'subnet-2': 'InsufficientInstanceCapacity' };
     expect(await observe(account)).toMatchObject([
       { severity: 'error', code: 'QRT-NO-CAPACITY', message: expect.stringContaining('eu-west-1b') },
@@ -132,7 +132,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('names a missing permission once', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.launches = Object.fromEntries(Object.keys(account.free).map((id) => [id, 'UnauthorizedOperation']));
     account.calls = { CreateLaunchTemplate: 'UnauthorizedOperation' };
     expect((await observe(account)).map(({ code, message }) => [code, message])).toEqual([
@@ -142,13 +142,13 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test.each(['Disabled', null])('refuses while the key that unseals is %s', async (state) => {
-    const account = new ToldAccount().has(SLOTS);
+    const account = new FakeAccount().has(SLOTS);
     account.keyState = state;
     expect(await observe(account)).toMatchObject([{ severity: 'error', code: 'QRT-SEAL-KEY' }]);
   });
 
   test('names every key of the stack whose deletion is scheduled', async () => {
-    const account = new ToldAccount().has(SLOTS);
+    const account = new FakeAccount().has(SLOTS);
     account.keyState = 'PendingDeletion';
     expect(await observe(account)).toMatchObject([
       { severity: 'error', code: 'QRT-SEAL-KEY' },
@@ -158,13 +158,13 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('expects no key before the first deploy has made it', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.keyState = null;
     expect(await observe(account)).toEqual([]);
   });
 
   test('warns about checks that it is not permitted to make, and makes the others', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.silent = ['quota', 'key'];
     account.offered = [];
     const findings = await observe(account);
@@ -177,7 +177,7 @@ describe('the check of the AWS account before a deploy', () => {
   });
 
   test('refuses nothing when EC2 does not answer', async () => {
-    const account = new ToldAccount();
+    const account = new FakeAccount();
     account.ec2.failing = true;
     expect(await observe(account)).toMatchObject([{ severity: 'warning', code: 'QRT-PREFLIGHT' }]);
   });

@@ -38,10 +38,10 @@ async function builderAnd({ status = 200, served = LARGE } = {}) {
   const from = join(dir, 'engine');
   writeFileSync(from, LARGE);
   const file = { path: join(dir, 'arrived/engine'), mode: 0o755, sha256: sha256(LARGE), content: { from } };
-  const told: string[] = [];
-  const staged = new StagedFiles(bucket, (line) => void told.push(line));
+  const reported: string[] = [];
+  const staged = new StagedFiles(bucket, (line) => void reported.push(line));
   const upload = (files = [{ from, sha256: file.sha256 }]) => staged.upload(files, new AbortController().signal);
-  return { asked, bucket, file, dir, session, staged, told, upload };
+  return { asked, bucket, file, dir, session, staged, told: reported, upload };
 }
 
 describe.runIf(HAS_SSHD)('a large file for a builder', () => {

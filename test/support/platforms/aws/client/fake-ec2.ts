@@ -22,7 +22,7 @@ export const ENROLLED: EnrolledMachine = {
 };
 
 /** A fake of EC2: its instances by tags and by id, its consoles, and the requests that it got. */
-export class ToldEc2 {
+export class FakeEc2 {
   readonly tagged: Ec2Instance[] = [];
   readonly byId = new Map<string, Ec2Instance>();
   readonly consoles = new Map<string, string>();
@@ -56,7 +56,7 @@ export class ToldEc2 {
       start: async (id) => {
         this.asked.push(`start ${id}`);
         const known = this.tagged.findIndex((one) => one.id === id);
-        this.tagged[known] = { ...ToldEc2.instance(id), state: 'running' };
+        this.tagged[known] = { ...FakeEc2.instance(id), state: 'running' };
       },
       setTerminationProtection: async (id, on) => void this.asked.push(`protect ${id} ${on}`),
       terminate: async (id) => {

@@ -1,6 +1,6 @@
 import type { Account, Ec2, Ec2Image } from '../../../../../src/cloud-clients/aws/index.js';
 import type { PreflightRequest } from '../../../../../src/platforms/aws/preflight/finding.js';
-import { IMAGE, ToldEc2 } from '../client/told-ec2.js';
+import { FakeEc2, IMAGE } from '../client/fake-ec2.js';
 
 export const OTHER_IMAGE = `sha256:${'2'.repeat(64)}`;
 
@@ -24,8 +24,8 @@ export const REQUEST: PreflightRequest = {
 };
 
 /** A fake AWS account with room for everything, except for what a test takes away. */
-export class ToldAccount {
-  readonly ec2 = new ToldEc2();
+export class FakeAccount {
+  readonly ec2 = new FakeEc2();
   readonly asked: string[] = [];
   running: string[] = [];
   quotas: Record<string, number> = { 'L-1216C47A': 64, 'L-F678F1CE': 5 };
@@ -43,7 +43,7 @@ export class ToldAccount {
   has(slots: readonly string[], image = IMAGE): this {
     slots.forEach((slot, index) => {
       const tags = { 'quorate:environment': 'prod', 'quorate:slot': slot, 'quorate:image': image };
-      this.ec2.tagged.push(ToldEc2.instance(`i-${slot}${index}`, { tags }));
+      this.ec2.tagged.push(FakeEc2.instance(`i-${slot}${index}`, { tags }));
       this.running.push('m6i.large');
     });
     return this;
