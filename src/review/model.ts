@@ -202,8 +202,8 @@ export const finding = z.object({
 export type Finding = z.infer<typeof finding>;
 
 /** What happens to a machine, member, balancer or store. */
-export const fate = z.enum(['keep', 'create', 'update', 'replace', 'destroy', 'forget']);
-export type Fate = z.infer<typeof fate>;
+export const plannedAction = z.enum(['keep', 'create', 'update', 'replace', 'destroy', 'forget']);
+export type PlannedAction = z.infer<typeof plannedAction>;
 
 /** A machine of a cluster, as the plan sees it. */
 export const fleetMachine = z.object({
@@ -211,7 +211,7 @@ export const fleetMachine = z.object({
   slot: safeText.nullable(),
   zone: safeText.nullable(),
   role: safeText,
-  fate,
+  fate: plannedAction,
   /** True when Terraform destroys the old machine before it creates the new one. */
   destroyed_first: z.boolean(),
   image_changes: z.boolean(),
@@ -273,7 +273,7 @@ export const topologyNode = z.object({
   label: safeText,
   detail: safeText.nullable(),
   zone: safeText.nullable(),
-  fate,
+  fate: plannedAction,
   change: z.int().nullable(),
 });
 export type TopologyNode = z.infer<typeof topologyNode>;
@@ -281,7 +281,7 @@ export type TopologyNode = z.infer<typeof topologyNode>;
 /** Parts of the clusters and their connections, for the picture. */
 export const topology = z.object({
   nodes: z.array(topologyNode),
-  edges: z.array(z.object({ from: z.string(), to: z.string(), fate })),
+  edges: z.array(z.object({ from: z.string(), to: z.string(), fate: plannedAction })),
   /** Number of machines that are left out to keep the picture readable. */
   omitted: z.int(),
 });

@@ -37,7 +37,7 @@ export function fleetCluster(item: FleetItem): FleetCluster | undefined {
   return {
     ...item,
     before: membersOf(before, undefined),
-    after: item.fate === 'destroy' ? null : membersOf(after, unknown),
+    after: item.action === 'destroy' ? null : membersOf(after, unknown),
     down: downSlots(before),
     engineBefore: engineOf(before),
     engineAfter: engineOf(after),

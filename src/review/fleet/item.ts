@@ -1,5 +1,5 @@
 import { kindOf } from '../changes/resource-change.js';
-import type { Fate } from '../model.js';
+import type { PlannedAction } from '../model.js';
 import type { ResourceChange } from '../plan/format.js';
 import { field, isRecord, stringField } from '../value/json.js';
 import { remembered } from '../value/remembered.js';
@@ -7,7 +7,7 @@ import { remembered } from '../value/remembered.js';
 /** One object that belongs to a cluster, with what happens to it. */
 export interface FleetItem {
   readonly raw: ResourceChange;
-  readonly fate: Fate;
+  readonly action: PlannedAction;
   /** The planned values; for an object that is destroyed, the last known ones. */
   readonly values: unknown;
   /** Null when the plan does not say. */
@@ -17,7 +17,7 @@ export interface FleetItem {
 }
 
 /** What happens to the object of a change. */
-function fateOf(raw: ResourceChange): Fate {
+function actionOf(raw: ResourceChange): PlannedAction {
   switch (kindOf(raw)) {
     case 'create':
       return 'create';
@@ -74,5 +74,11 @@ function environmentIn(raw: ResourceChange): string | null {
 
 /** The item of one change. */
 export function fleetItem(raw: ResourceChange, outside = false): FleetItem {
-  return { raw, fate: outside ? 'keep' : fateOf(raw), values: valuesOf(raw), environment: environmentIn(raw), outside };
+  return {
+    raw,
+    action: outside ? 'keep' : actionOf(raw),
+    values: valuesOf(raw),
+    environment: environmentIn(raw),
+    outside,
+  };
 }

@@ -43,23 +43,23 @@ export function fleetMachine(item: FleetItem): FleetMachine | undefined {
     destroyedFirst: orderOf(raw) === 'destroy-before-create',
     imageChanges: ['image', 'ami', 'source_image_id', 'boot_disk'].some((name) => differs(raw, name)),
     deposed: raw.deposed !== null && raw.deposed !== undefined,
-    alive: item.fate !== 'create' && stringField(raw.change.before, 'status') !== 'stopped',
+    alive: item.action !== 'create' && stringField(raw.change.before, 'status') !== 'stopped',
   };
 }
 
 /** True when the existing machine is replaced, destroyed, or no longer managed. */
-export function leaves({ fate }: FleetMachine): boolean {
-  return fate === 'replace' || fate === 'destroy' || fate === 'forget';
+export function leaves({ action }: FleetMachine): boolean {
+  return action === 'replace' || action === 'destroy' || action === 'forget';
 }
 
 /** True when the plan creates a machine. */
-export function arrives({ fate }: FleetMachine): boolean {
-  return fate === 'replace' || fate === 'create';
+export function arrives({ action }: FleetMachine): boolean {
+  return action === 'replace' || action === 'create';
 }
 
 /** True when the machine exists before the apply. */
-export function exists({ fate }: FleetMachine): boolean {
-  return fate !== 'create';
+export function exists({ action }: FleetMachine): boolean {
+  return action !== 'create';
 }
 
 function zoneOf(raw: ResourceChange): string | null {

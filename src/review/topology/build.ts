@@ -9,7 +9,7 @@ import {
 } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import { type SafeText, say } from '../mask/safe-text.js';
-import { engineChange, type Fate, type Topology, type TopologyNode } from '../model.js';
+import { engineChange, type PlannedAction, type Topology, type TopologyNode } from '../model.js';
 
 /** Most machines of a cluster in the picture. With more of them, the table is easier to read. */
 const MOST_MACHINES = 40;
@@ -46,11 +46,11 @@ function draw(fleet: Fleet, prefix: string, nodes: Draft[], edges: Topology['edg
     const node = partNode(part, `${prefix}p${index}`, masker);
     nodes.push(node);
     if (part.kind === 'balancer') {
-      for (const member of members) edges.push({ from: node.id, to: member.id, fate: edgeFate(member.fate) });
-    } else if (cluster !== undefined) edges.push({ from: `${prefix}c`, to: node.id, fate: edgeFate(node.fate) });
+      for (const member of members) edges.push({ from: node.id, to: member.id, fate: edgeAction(member.fate) });
+    } else if (cluster !== undefined) edges.push({ from: `${prefix}c`, to: node.id, fate: edgeAction(node.fate) });
   });
   for (const member of members) {
-    if (cluster !== undefined) edges.push({ from: member.id, to: `${prefix}c`, fate: edgeFate(member.fate) });
+    if (cluster !== undefined) edges.push({ from: member.id, to: `${prefix}c`, fate: edgeAction(member.fate) });
   }
 }
 
@@ -59,7 +59,7 @@ function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[
   const name = optional(machine.slot) ?? masker.text(machine.raw.address);
   const seal = machine.role === 'seal' ? say` (seal)` : say``;
   const base = { kind: 'machine' as const, zone: optional(machine.zone), item: machine };
-  const node = (suffix: string, detail: SafeText | null, fate: Fate): Draft => ({
+  const node = (suffix: string, detail: SafeText | null, fate: PlannedAction): Draft => ({
     ...base,
     id: `${id}${suffix}`,
     label: say`${name}${seal}`,
@@ -67,10 +67,10 @@ function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[
     fate,
   });
   const known = machine.id === null ? null : masker.text(machine.id);
-  if (machine.fate === 'replace')
+  if (machine.action === 'replace')
     return [node('o', known ?? say`old machine`, 'destroy'), node('n', say`new machine`, 'create')];
-  if (machine.deposed) return [node('', say`left from a failed apply`, machine.fate)];
-  return [node('', arrives(machine) ? say`new machine` : known, machine.fate)];
+  if (machine.deposed) return [node('', say`left from a failed apply`, machine.action)];
+  return [node('', arrives(machine) ? say`new machine` : known, machine.action)];
 }
 
 function clusterNode(cluster: FleetCluster, id: string, masker: Masker): Draft {
@@ -82,7 +82,7 @@ function clusterNode(cluster: FleetCluster, id: string, masker: Masker): Draft {
     label: masker.text(cluster.raw.address),
     detail: engineChange({ before, after }) ?? after ?? before,
     zone: null,
-    fate: cluster.fate,
+    fate: cluster.action,
     item: cluster,
   };
 }
@@ -98,10 +98,10 @@ const WORDS: Readonly<Record<FleetPart['kind'], SafeText>> = {
 function partNode(part: FleetPart, id: string, masker: Masker): Draft {
   const kind = part.kind === 'balancer' || part.kind === 'seal' || part.kind === 'store' ? part.kind : 'other';
   const word = WORDS[part.kind];
-  return { id, kind, label: word, detail: masker.text(part.raw.address), zone: null, fate: part.fate, item: part };
+  return { id, kind, label: word, detail: masker.text(part.raw.address), zone: null, fate: part.action, item: part };
 }
 
 /** A connection is created or destroyed together with its machine or part. An update in place does not change it. */
-function edgeFate(fate: Fate): Fate {
-  return fate === 'create' || fate === 'destroy' ? fate : 'keep';
+function edgeAction(action: PlannedAction): PlannedAction {
+  return action === 'create' || action === 'destroy' ? action : 'keep';
 }

@@ -69,8 +69,8 @@ export function repair({ lab, access, balancer, admin, put }: SharedLab): void {
     test('the diff replaces its machine and lists the steps of the repair', () => {
       expect(difference.exitCode, difference.text).toBe(2);
       // A process that ended is still known; a real machine that is lost is gone.
-      const fate = REAL ? '+ create' : 'destroy + create';
-      expect(difference.text).toContain(`${fate} quorate_machine.machines["${lost.slot}"]`);
+      const action = REAL ? '+ create' : 'destroy + create';
+      expect(difference.text).toContain(`${action} quorate_machine.machines["${lost.slot}"]`);
       if (!REAL) expect(difference.text).toContain(`${lost.id} has stopped`);
       const joined = ENGINE.name === 'vault' ? '' : ' as a non-voter';
       expect(difference.text).toContain(`+   join new ${lost.slot}${joined} (voters`);

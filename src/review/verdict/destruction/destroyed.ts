@@ -92,7 +92,7 @@ function isTornDown({ raw: { type } }: FleetItem, clusters: Fleet['clusters'], i
   if (!type.startsWith('quorate_')) return false;
   return (
     (clusters.length > 0 || isDestroy) &&
-    clusters.every(({ fate, raw }) => fate === 'destroy' && !refusesDeletion(raw.change.before))
+    clusters.every(({ action, raw }) => action === 'destroy' && !refusesDeletion(raw.change.before))
   );
 }
 

@@ -18,7 +18,7 @@ export function balancerFindings(ctx: QuorumContext, masker: Masker): Draft[] {
 /** Attachments that stay although their machine goes: the balancer would send traffic to an unused or wrong address. */
 function staleTargets(leaving: readonly FleetMachine[], attachments: readonly FleetPart[], masker: Masker): Draft[] {
   return attachments
-    .filter(({ fate }) => fate === 'keep' || fate === 'update')
+    .filter(({ action }) => action === 'keep' || action === 'update')
     .flatMap((attachment) => {
       const machine = leaving.find((candidate) => belongs(attachment, candidate));
       if (machine === undefined) return [];
@@ -47,9 +47,9 @@ function missingTargets(
   const unattached = arriving.filter(({ slot }) => {
     if (slot === null) return false;
     const own = attachments.filter(({ raw }) => raw.index === slot);
-    return own.length > 0 && !own.some(({ fate }) => fate === 'create' || fate === 'replace');
+    return own.length > 0 && !own.some(({ action }) => action === 'create' || action === 'replace');
   });
-  const coming = attachments.filter(({ fate }) => fate === 'create' || fate === 'replace').length;
+  const coming = attachments.filter(({ action }) => action === 'create' || action === 'replace').length;
   const short = unattached.length > 0 || (arriving.length > 0 && members.length > 0 && coming < arriving.length);
   if (!short) return [];
   const names = unattached.length > 0 ? unattached : arriving;
@@ -64,8 +64,8 @@ function missingTargets(
 
 /** All attachments are destroyed before the new ones exist: for a while the balancer cannot send traffic anywhere. */
 function emptyMoments(attachments: readonly FleetPart[], masker: Masker): Draft[] {
-  const now = attachments.filter(({ fate }) => fate !== 'create');
-  const gone = now.filter(({ fate, raw }) => fate === 'replace' && raw.change.actions[0] === 'delete');
+  const now = attachments.filter(({ action }) => action !== 'create');
+  const gone = now.filter(({ action, raw }) => action === 'replace' && raw.change.actions[0] === 'delete');
   if (now.length === 0 || gone.length < now.length) return [];
   return [
     {

@@ -31,12 +31,12 @@ export interface QuorumContext {
 
 /** The context of the cluster of a fleet. @param isDestroy whether the plan deletes the whole stack */
 export function quorumContext(fleet: Fleet, errored = false, isDestroy = false): QuorumContext {
-  const cluster = fleet.clusters.find(({ fate }) => fate !== 'destroy') ?? fleet.clusters[0];
+  const cluster = fleet.clusters.find(({ action }) => action !== 'destroy') ?? fleet.clusters[0];
   const members = fleet.machines.filter(({ role }) => role !== 'seal');
   const [lead] = (cluster?.before ?? cluster?.after)?.keys() ?? [];
   const voting = members.filter(({ slot }) => !lead || !slot || isSecondary(slot) === isSecondary(lead));
   const leaving = members.filter(leaves);
-  const goes = cluster?.fate === 'destroy' && !refusesDeletion(cluster.raw.change.before);
+  const goes = cluster?.action === 'destroy' && !refusesDeletion(cluster.raw.change.before);
   const unfinished = isDestroy && cluster === undefined;
   return {
     fleet,
@@ -46,10 +46,10 @@ export function quorumContext(fleet: Fleet, errored = false, isDestroy = false):
     arriving: members.filter(arrives),
     leaving,
     destroyedFirst: voting.filter(leaves).filter(({ destroyedFirst }) => destroyedFirst),
-    converges: cluster !== undefined && (cluster.fate === 'create' || cluster.fate === 'update'),
+    converges: cluster !== undefined && (cluster.action === 'create' || cluster.action === 'update'),
     clusterNotPlanned: errored && (cluster === undefined || cluster.outside),
     unfinished,
-    tornDown: (goes === true || unfinished) && members.every(({ fate }) => fate === 'destroy'),
+    tornDown: (goes === true || unfinished) && members.every(({ action }) => action === 'destroy'),
     votersBefore: unfinished ? 0 : votersBefore(cluster, members),
     deadBefore: deadBefore(cluster, members),
     votersAfter: votersAfter(cluster, members),
@@ -67,7 +67,7 @@ export function quorumOf(voters: number): number {
 }
 
 function votersBefore(cluster: FleetCluster | undefined, members: readonly FleetMachine[]): number | null {
-  if (cluster?.fate === 'create') return 0;
+  if (cluster?.action === 'create') return 0;
   if (cluster?.before != null) return cluster.before.size;
   // Without a cluster resource, every machine may be a voter. Deposed machines are not counted.
   return members.filter((machine) => exists(machine) && !machine.deposed).length;
@@ -84,7 +84,7 @@ function deadBefore(cluster: FleetCluster | undefined, members: readonly FleetMa
 }
 
 function votersAfter(cluster: FleetCluster | undefined, members: readonly FleetMachine[]): number | null {
-  if (cluster?.fate === 'destroy') return 0;
+  if (cluster?.action === 'destroy') return 0;
   if (cluster !== undefined) return cluster.after?.size ?? null;
-  return members.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget').length;
+  return members.filter(({ action, deposed }) => !deposed && action !== 'destroy' && action !== 'forget').length;
 }

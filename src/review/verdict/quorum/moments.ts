@@ -1,7 +1,7 @@
 import type { MembershipPlan, PartKind } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, type SafeText, say } from '../../mask/safe-text.js';
-import type { Fate, Moment } from '../../model.js';
+import type { Moment, PlannedAction } from '../../model.js';
 import { type QuorumContext, quorumOf, votesOf } from './context.js';
 
 /** The apply as a sequence of moments, each with voters, quorum and tolerance. */
@@ -51,7 +51,7 @@ export function momentsOf(ctx: QuorumContext, masker: Masker): Moment[] {
   return moments;
 }
 
-const COMING: readonly Fate[] = ['create', 'replace'];
+const COMING: readonly PlannedAction[] = ['create', 'replace'];
 
 type Figures = Omit<Moment, 'what'>;
 
@@ -74,6 +74,6 @@ function stepsOf(plan: MembershipPlan) {
   return plan.state === 'known' ? plan.steps : [];
 }
 
-function countParts({ fleet }: QuorumContext, kind: PartKind, fates: readonly Fate[]): number {
-  return fleet.parts.filter((part) => part.kind === kind && fates.includes(part.fate)).length;
+function countParts({ fleet }: QuorumContext, kind: PartKind, actions: readonly PlannedAction[]): number {
+  return fleet.parts.filter((part) => part.kind === kind && actions.includes(part.action)).length;
 }

@@ -39,7 +39,7 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
   const why =
     cluster === undefined
       ? say`the plan has no quorate_cluster for them`
-      : cluster.fate === 'destroy'
+      : cluster.action === 'destroy'
         ? say`the plan destroys the quorate_cluster that would do it`
         : say`the quorate_cluster is left as it is`;
   const drafts: Draft[] = [
@@ -70,8 +70,8 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
  * Whether the machine only goes and has left the cluster already: an earlier apply had removed it, and was killed before
  * it had destroyed the machine. The provider asks the cluster once more before it stops it.
  */
-function isNoMember({ id, fate }: FleetMachine, cluster: FleetCluster | undefined): boolean {
-  if (fate !== 'destroy' || id === null || cluster?.fate !== 'keep' || cluster.before === null) return false;
+function isNoMember({ id, action }: FleetMachine, cluster: FleetCluster | undefined): boolean {
+  if (action !== 'destroy' || id === null || cluster?.action !== 'keep' || cluster.before === null) return false;
   const members = [...cluster.before.values()].map(({ machineId }) => machineId);
   return members.every((member) => member !== undefined && !runsOn(member, id));
 }

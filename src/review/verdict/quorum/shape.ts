@@ -9,7 +9,7 @@ import { type QuorumContext, quorumOf } from './context.js';
 /** Findings about the number of voters and their zones after the apply. */
 export function shapeFindings(ctx: QuorumContext, masker: Masker): Draft[] {
   const { cluster, votersBefore, votersAfter, voting, tornDown } = ctx;
-  if (cluster === undefined || tornDown || votersAfter === null || cluster.fate === 'destroy') return [];
+  if (cluster === undefined || tornDown || votersAfter === null || cluster.action === 'destroy') return [];
   const address = masker.text(cluster.raw.address);
   const drafts: Draft[] = [];
   const changes = votersBefore !== votersAfter;
@@ -28,7 +28,7 @@ export function shapeFindings(ctx: QuorumContext, masker: Masker): Draft[] {
     .filter((machine) => exists(machine) && !machine.deposed)
     .map(({ zoneBefore }) => zoneBefore);
   const now = crowdedZone(zonesBefore);
-  const remaining = voting.filter(({ fate, deposed }) => !deposed && fate !== 'destroy' && fate !== 'forget');
+  const remaining = voting.filter(({ action, deposed }) => !deposed && action !== 'destroy' && action !== 'forget');
   const later = crowdedZone(remaining.map(({ zone }) => zone));
   // A cluster that has always had one zone, or begins with one, makes no promise about zones.
   const collapses =
@@ -64,7 +64,7 @@ function supportFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
   const release = engineRelease.safeParse({ name, version });
   // Only the data of the package: the same plan gets the same review on every computer and every day.
   const gap = release.success ? supportGap(release.data, shippedReleaseData()) : null;
-  if (cluster === undefined || gap === null || cluster.fate === 'keep' || cluster.fate === 'destroy') return [];
+  if (cluster === undefined || gap === null || cluster.action === 'keep' || cluster.action === 'destroy') return [];
   return [
     {
       code: 'QRV-ENGINE-UNSUPPORTED',

@@ -49,7 +49,7 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
       machines: ctx.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
       moments: verdict === 'untouched' ? [] : moments.map(withShortfall),
       membership_plan: membershipPlanOf(ctx, masker),
-      ...(cluster?.fate === 'create' && { settings: describeNewCluster(cluster, masker) }),
+      ...(cluster?.action === 'create' && { settings: describeNewCluster(cluster, masker) }),
     },
   };
 }
@@ -59,9 +59,10 @@ function kindOf(ctx: QuorumContext, findings: readonly Finding[]): QuorumVerdict
   if (tornDown) return 'destroyed';
   if (findings.some(({ severity }) => severity === 'blocked')) return 'blocked';
   if (findings.some(({ severity }) => severity === 'unclear')) return 'unclear';
-  const still = members.every(({ fate }) => fate === 'keep') && (cluster === undefined || cluster.fate === 'keep');
+  const still =
+    members.every(({ action }) => action === 'keep') && (cluster === undefined || cluster.action === 'keep');
   if (still) return 'untouched';
-  if (cluster?.fate === 'destroy') return 'destroyed';
+  if (cluster?.action === 'destroy') return 'destroyed';
   return votersBefore === 0 ? 'bootstrap' : 'kept';
 }
 
@@ -71,7 +72,7 @@ function headlineOf(
   findings: readonly Draft[],
   lowest: number | null,
 ): SafeText {
-  const replaced = ctx.members.filter(({ fate }) => fate === 'replace').length;
+  const replaced = ctx.members.filter(({ action }) => action === 'replace').length;
   const { votersBefore, votersAfter, deadBefore } = ctx;
   const parts: SafeText[] = [];
   if (replaced > 0) parts.push(say`${counted(replaced, 'machine')} replaced`);
@@ -126,7 +127,7 @@ function machineOf(machine: FleetMachine, masker: Masker): QuorumVerdict['machin
     slot: optional(machine.slot),
     zone: optional(machine.zone),
     role: masker.text(machine.role),
-    fate: machine.fate,
+    fate: machine.action,
     destroyed_first: machine.destroyedFirst && leaves(machine),
     image_changes: machine.imageChanges,
   };
