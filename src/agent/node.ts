@@ -26,7 +26,7 @@ import type { Replicas } from './snapshots/replicas.js';
 import { type AgentMemory, inForce } from './state.js';
 import type { NodeFaults } from './watch/faults.js';
 
-/** What the verbs of the agent work with. */
+/** What the commands of the agent work with. */
 export interface Node {
   readonly home: AgentHome;
   readonly identity: IdentityDocument;

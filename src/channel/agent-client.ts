@@ -55,9 +55,9 @@ const TRANSFER_TIMEOUT_MS = 60 * 60_000;
 const CEREMONY_TIMEOUT_MS = 25_000;
 /** In base64 this stays below the largest request that an agent accepts. */
 const UPLOAD_BYTES = 512 * 1024;
-const NO_SUCH_VERB = 404;
+const NO_SUCH_COMMAND = 404;
 
-/** The verbs of one node's agent, typed. An agent's refusal arrives as the `QuorateError` that it threw. */
+/** The commands of one node's agent, typed. An agent's refusal arrives as the `QuorateError` that it threw. */
 export class AgentClient {
   /** @param slowness how many times as long as usual a request without a limit of its own may take. @default 1 */
   constructor(
@@ -335,10 +335,10 @@ export class AgentClient {
     return this.answerOf(request, await this.send(request));
   }
 
-  /** Null when the agent is from an earlier version and has no such verb. */
+  /** Null when the agent is from an earlier version and has no such command. */
   private async callIfKnown(request: AgentRequest): Promise<{ readonly answer: unknown } | null> {
     const reply = await this.send(request);
-    return reply.status === NO_SUCH_VERB ? null : { answer: this.answerOf(request, reply) };
+    return reply.status === NO_SUCH_COMMAND ? null : { answer: this.answerOf(request, reply) };
   }
 
   private answerOf(request: AgentRequest, reply: AgentReply): unknown {

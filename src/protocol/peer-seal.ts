@@ -51,7 +51,7 @@ export const TPM_DEVICE = '/dev/tpmrm0';
 /** The Debian package with the tools for each kind of hardware. */
 export const WRAPPING_PACKAGES = { tpm: 'tpm2-tools', hsm: 'opensc' } as const;
 
-/** `POST /v1/keys`, the one verb of the peers' port: the revision whose keys the asking node has, null for none. */
+/** `POST /v1/keys`, the one command of the peers' port: the revision whose keys the asking node has, null for none. */
 export const peerKeysRequest = z.object({ revision: z.number().nullable() });
 
 /** The generation that the answering node has, and its keys unless the asking node is up to date. */

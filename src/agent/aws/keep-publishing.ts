@@ -1,7 +1,7 @@
 import { openFigures } from '../../cloud-clients/aws/metrics.js';
 import { type AgentStatus, FIGURE, FIGURES_DIMENSION, FIGURES_NAMESPACE, reasonOf } from '../../protocol/index.js';
+import { status } from '../commands/status.js';
 import type { Node } from '../node.js';
-import { status } from '../verbs/status.js';
 
 const PERIOD_MS = 60_000;
 

@@ -55,7 +55,10 @@ export class DiskWatch {
   }
 
   #start(program: string): Worker {
-    const workerData: GuardOptions = { file: this.node.home.diskCheck, verbs: layoutOf(this.node.identity).verbs };
+    const workerData: GuardOptions = {
+      file: this.node.home.diskCheck,
+      commandSocket: layoutOf(this.node.identity).verbs,
+    };
     const guard = new Worker(program, { workerData, resourceLimits: { maxYoungGenerationSizeMb: 1 } });
     guard.unref();
     const ended = (error?: unknown) => {

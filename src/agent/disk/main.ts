@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { httpText } from '../../lib/http.js';
 import { isAlive } from '../../lib/process-identity.js';
 import { listenerOf, type PortName } from '../../protocol/index.js';
-import { askMachine } from '../engine/machine-verb.js';
+import { askMachine } from '../engine/root-command.js';
 import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';
 import { DiskProbe } from './probe.js';
@@ -18,7 +18,7 @@ parentPort?.on('message', (next: Ward) => {
   ward = next;
 });
 
-const { file, verbs } = workerData as GuardOptions;
+const { file, commandSocket } = workerData as GuardOptions;
 const guard = new DiskGuard(new DiskProbe(file), { isReady, end });
 const poll = (): void => void guard.poll(performance.now()).finally(() => setTimeout(poll, POLL_MS));
 poll();
@@ -67,6 +67,6 @@ function ask(address: string, port: PortName, path: string, ca: string) {
 async function end(): Promise<void> {
   const engine = ward?.engine;
   if (engine === undefined) return;
-  if (engine === null) await askMachine(verbs, 'restart-at-once');
+  if (engine === null) await askMachine(commandSocket, 'restart-at-once');
   else if (await isAlive(engine)) process.kill(engine.pid, 'SIGKILL');
 }

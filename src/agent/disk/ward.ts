@@ -18,7 +18,7 @@ export interface GuardOptions {
   /** File that is written to try the disk. */
   readonly file: string;
   /** Socket through which systemd restarts the engine, where it runs it. */
-  readonly verbs: string;
+  readonly commandSocket: string;
 }
 
 /** Name of the guard's program, beside that of the agent. */

@@ -86,7 +86,7 @@ export class ChildSupervisor implements EngineSupervisor {
     this.wanted = true;
     if (this.running) return;
     clearTimeout(this.retry);
-    // One start at a time: the agent's boot is not queued with the API's verbs, and two starts would run two engines.
+    // One start at a time: the agent's boot is not queued with the API's commands, and two starts would run two engines.
     this.starting ??= this.stopLeftover().finally(() => {
       this.starting = undefined;
     });

@@ -4,7 +4,7 @@ import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
 import type { MachineLayout } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
 import { lastErrorLine, rotateLog } from './log-file.js';
-import { askMachine } from './machine-verb.js';
+import { askMachine } from './root-command.js';
 import type { EngineProcess, EngineSupervisor } from './supervisor.js';
 
 const LOG_CHECK_MS = 60_000;

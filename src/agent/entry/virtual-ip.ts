@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitUntil } from '../../lib/wait-until.js';
 import { asideFile, type IdentityDocument } from '../../protocol/index.js';
-import { askMachine } from '../engine/machine-verb.js';
+import { askMachine } from '../engine/root-command.js';
 import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
 import { ANNOUNCEMENT_MS } from './keepalived.js';

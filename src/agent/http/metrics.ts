@@ -1,8 +1,8 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { hasSecondary, isSecondary } from '../../protocol/index.js';
+import { status } from '../commands/status.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
-import { status } from '../verbs/status.js';
 
 const NO_SNAPSHOTS = { newest: null, size: null, duration_ms: null, failure: null, uncopied: null };
 const registry = new Registry();

@@ -4,7 +4,7 @@ import { ZodError } from 'zod';
 import { QuorateError, reasonOf } from '../../protocol/index.js';
 
 /**
- * One verb of the API with its handler. The result is sent as JSON, unless it is a stream; undefined becomes an empty
+ * One command of the API with its handler. The result is sent as JSON, unless it is a stream; undefined becomes an empty
  * 204. `gone` fires when nobody waits for the answer any more.
  */
 export interface Route {

@@ -13,7 +13,7 @@ import {
   reasonOf,
 } from '../../protocol/index.js';
 import { assertHasKeys, briefly, type Node } from '../node.js';
-import { IDLE_MS, KEYS_VERB, peerTls } from './peer-server.js';
+import { IDLE_MS, KEYS_COMMAND, peerTls } from './peer-server.js';
 
 /** The other node may ask its engine first, for up to three seconds. */
 const ANSWER_MS = 5_000;
@@ -42,7 +42,7 @@ export async function askPeers(node: Node): Promise<Answers> {
 async function ask(node: Node, peer: Peer): Promise<PeerKeysReply> {
   const body = JSON.stringify({ revision: node.peerKeys.held?.state.revision ?? null });
   const { data } = peerKeysReply.safeParse(
-    await bodyOf(await requestPeer(node, peer, { ...KEYS_VERB, body }, ANSWER_MS)),
+    await bodyOf(await requestPeer(node, peer, { ...KEYS_COMMAND, body }, ANSWER_MS)),
   );
   if (data) return data;
   throw new Error(NOT_UNDERSTOOD);

@@ -6,7 +6,7 @@ import { listenerOf, masterFingerprints, type PeerKeys, reasonOf } from '../../p
 import { isEnrolled, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
 import { ownHardware } from './hardware.js';
-import { hardwareBehind } from './hardware-verb.js';
+import { hardwareBehind } from './hardware-command.js';
 import { peerServer, peerTls } from './peer-server.js';
 import { takeKeys } from './take-keys.js';
 import { WrappedKeys } from './wrapped-keys.js';
@@ -52,10 +52,10 @@ async function listening<S extends Server>(server: S, at: ListenOptions): Promis
  * Asks the other members for the keys when this node has none, and for newer ones, for as long as the agent runs. The
  * TPM or HSM is asked after them, because the copy on the disk may have missed a change.
  *
- * @param verbs the socket through which root uses the hardware. @default the agent uses it itself
+ * @param commandSocket the socket through which root uses the hardware. @default the agent uses it itself
  */
-export function keepKeys(node: Node, ports: PeerPorts, verbs?: string): void {
-  const wrapped = new WrappedKeys(node, verbs === undefined ? ownHardware : hardwareBehind(verbs));
+export function keepKeys(node: Node, ports: PeerPorts, commandSocket?: string): void {
+  const wrapped = new WrappedKeys(node, commandSocket === undefined ? ownHardware : hardwareBehind(commandSocket));
   let said = '';
   const complain = (reason: string): void => {
     if (reason !== '' && reason !== said) node.log.warn({ reason }, 'the keys of the seal could not be exchanged');

@@ -16,7 +16,7 @@ import { dispatch, type Route } from '../http/router.js';
 import type { Node } from '../node.js';
 
 /** The endpoints of the peers' port. */
-export const KEYS_VERB = { method: 'POST', path: '/v1/keys' } as const;
+export const KEYS_COMMAND = { method: 'POST', path: '/v1/keys' } as const;
 export const SNAPSHOTS_PATH = '/v1/snapshots';
 export const ARCHIVE_PATH = '/v1/snapshots/archive';
 
@@ -37,7 +37,7 @@ export function peerServer(node: Node): Server {
   const options = { ...peerTls(node), requestCert: true, rejectUnauthorized: true, handshakeTimeout: IDLE_MS };
   return createServer(options, (request, response) => {
     const caller = callerOf(request);
-    const keys = { ...KEYS_VERB, answer: (body: unknown) => answer(node, caller, body) };
+    const keys = { ...KEYS_COMMAND, answer: (body: unknown) => answer(node, caller, body) };
     void dispatch([keys, ...snapshotRoutes(node, caller)], request, response);
   }).setTimeout(IDLE_MS);
 }

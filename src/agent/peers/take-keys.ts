@@ -1,6 +1,6 @@
 import { hasPeerSeal, masterFingerprints, type PeerKeys, QuorateError } from '../../protocol/index.js';
+import { startConfigured } from '../commands/configure.js';
 import { isEnrolled, type Node, writeConfiguration } from '../node.js';
-import { startConfigured } from '../verbs/configure.js';
 
 /**
  * Takes keys from an operator, a peer or the hardware, and starts the engine if it has waited for them. A running engine continues with

@@ -6,11 +6,11 @@ import { decodeRootToken } from '../../engine/client/generate-root.js';
 import { NodeClient } from '../../engine/client/node-client.js';
 import { nodeCapabilities } from '../../engine/node-capabilities.js';
 import { type CeremonyRequest, QuorateError } from '../../protocol/index.js';
+import { ceremony } from '../commands/ceremony.js';
 import { DurableDocument } from '../durable-document.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import type { AgentHome } from '../home.js';
 import { type Node, writeConfiguration } from '../node.js';
-import { ceremony } from '../verbs/ceremony.js';
 
 const UNINITIALIZED = 501;
 const MOUNT = 'transit';

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import type { Leader } from '../../engine/client/leader.js';
 import { auditFile, obstacleAt } from '../audit/obstacle.js';
+import { restart } from '../commands/lifecycle.js';
 import { tailOf } from '../engine/log-file.js';
 import { type Node, slownessAt } from '../node.js';
-import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';
 import type { Succession } from './succession.js';
 

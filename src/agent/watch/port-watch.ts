@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Leader } from '../../engine/client/leader.js';
 import { isBindable } from '../../lib/bindable.js';
 import { listenerOf } from '../../protocol/index.js';
+import { restart } from '../commands/lifecycle.js';
 import type { Node } from '../node.js';
-import { restart } from '../verbs/lifecycle.js';
 import { noteFault } from './faults.js';
 import type { Succession } from './succession.js';
 

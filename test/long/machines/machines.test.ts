@@ -21,8 +21,8 @@ const SSH_PORT = 22;
 const NODE = '/usr/lib/quorate/bin/node';
 /** The variables of a user who forgot that this lab has real machines. */
 const PLAIN = { variables: { QUORATE_LAB_MACHINES: '' } };
-/** Sends a line to the socket of the root verbs and prints the answer. */
-const ASK_VERBS = `${NODE} -e "const s = require(\\"net\\").connect(\\"/run/quorate-verbs.sock\\"); s.on(\\"error\\", (e) => console.log(e.code)); process.stdin.pipe(s); s.pipe(process.stdout)"`;
+/** Sends a line to the socket of the root commands and prints the answer. */
+const ASK_COMMANDS = `${NODE} -e "const s = require(\\"net\\").connect(\\"/run/quorate-verbs.sock\\"); s.on(\\"error\\", (e) => console.log(e.code)); process.stdin.pipe(s); s.pipe(process.stdout)"`;
 /** Writes through the engine on the same machine and prints the status, or the error. */
 const MINORITY_WRITE = `
 const request = require("https").request("https://ADDRESS:8200/v1/${MOUNT}/data/of%20the%20minority", {
@@ -152,8 +152,8 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     const forged = await as(MACHINE_USERS.agent, 'touch /etc/quorate/identity.json /etc/quorate/identity.json.new');
     expect(forged.said.match(/Permission denied/g)).toHaveLength(2);
     expect((await as(MACHINE_USERS.agent, 'cat /etc/quorate/identity.json')).said).toContain(first());
-    // Only the agent may use the root verbs.
-    const verb = (user: string) => as(user, `sh -c 'echo nothing | ${ASK_VERBS}'`);
+    // Only the agent may use the root commands.
+    const verb = (user: string) => as(user, `sh -c 'echo nothing | ${ASK_COMMANDS}'`);
     expect((await verb(MACHINE_USERS.engine)).said).toContain('EACCES');
     expect((await verb(MACHINE_USERS.operator)).said).toContain('EACCES');
     expect((await verb(MACHINE_USERS.agent)).said).toContain('failed: not one of start');

@@ -66,6 +66,6 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     log: silent,
     ...change,
   };
-  // The verbs use no more of the supervisor and the engine than what is here.
+  // The commands use no more of the supervisor and the engine than what is here.
   return { node: node as unknown as Node, calls };
 }

@@ -2,13 +2,13 @@ import { createHash, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
+import { enrol } from '../../../src/agent/commands/configure.js';
+import { agentCommands } from '../../../src/agent/http/commands.js';
 import { dispatch, type Route } from '../../../src/agent/http/router.js';
-import { verbs } from '../../../src/agent/http/verbs.js';
 import { certificateRequest, ensureKeys } from '../../../src/agent/keys/keys.js';
 import { peerServer } from '../../../src/agent/peers/peer-server.js';
 import { Replication } from '../../../src/agent/snapshots/keep-replicating.js';
 import { Replicas } from '../../../src/agent/snapshots/replicas.js';
-import { enrol } from '../../../src/agent/verbs/configure.js';
 import { AgentClient, unixChannel } from '../../../src/channel/index.js';
 import { type Convergence, NO_OP_STATE, OpStateStore } from '../../../src/cluster/index.js';
 import { bundle, FileSigner, WorkingStore } from '../../../src/custody/index.js';
@@ -97,7 +97,7 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     const disk = node.replicas.dir;
     const list = { method: 'GET', path: '/v1/snapshots', answer: async () => ({ snapshots: await disk.list() }) };
     const isOld = ({ method, path }: Route) => method !== 'PUT' && /\/(verify|hold|piece)$/.test(path);
-    const routes = released ? [list, ...verbs(node).filter(isOld)] : verbs(node);
+    const routes = released ? [list, ...agentCommands(node).filter(isOld)] : agentCommands(node);
     const socket = await serve((request, response) => {
       world.requests.push(`${request.method} ${request.url?.split('?')[0]}`);
       if (added.answers-- > 0) void dispatch(routes, request, response);

@@ -30,7 +30,7 @@ describe('an agent client', () => {
   });
 
   it.each([undefined, 'garbage', { code: 'OTHER', message: 'm', cure: 'c' }, { message: 'no verb' }])(
-    'names verb and status when the refusal is in an unknown form: %j',
+    'names command and status when the refusal is in an unknown form: %j',
     async (body) => {
       const error = await failure(client({ status: 404, body }).agent.join({ leader: LEADER, non_voter: false }));
       expect(error).toMatchObject({ code: 'QRT-AGENT', message: 'the agent answered POST /v1/join with HTTP 404' });
@@ -58,7 +58,7 @@ describe('an agent client', () => {
     expect(asked).toEqual([{ method: 'DELETE', path: '/v1/init?operation=init%20%26%20more', timeoutMs: 5_000 }]);
   });
 
-  it('waits for verbs that restart the engine longer than the engine takes to stop', async () => {
+  it('waits for commands that restart the engine longer than the engine takes to stop', async () => {
     const { agent, asked } = client({ status: 204, body: undefined });
     await agent.open();
     await agent.restart();

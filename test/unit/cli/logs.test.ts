@@ -10,7 +10,7 @@ import { deployedProject, emptyProject } from '../../support/cli/project.js';
 import { filesInArchive } from '../../support/cli/support-archive.js';
 import { checkout } from '../../support/drivers/checkout.js';
 
-/** A lab whose agents are processes that do not know the verb for logs, like those of earlier releases. */
+/** A lab whose agents are processes that do not know the command for logs, like those of earlier releases. */
 async function lab() {
   const { root, driver, spec } = await checkout();
   const create = async (slot: string) => {

@@ -30,7 +30,7 @@ test('the transit server seals with the first key, and opens with those that it 
   expect(await put('decrypt', first)).toEqual({ status: 400, errors: [expect.stringContaining(MASTER.keyOf(1).id)] });
 });
 
-test('the transit server refuses another token, a changed text and other verbs, and quotes no request', async () => {
+test('the transit server refuses another token, a changed text and other commands, and quotes no request', async () => {
   const put = await served([1, 2]);
   const { data } = await put('encrypt', { plaintext });
   expect((await put('decrypt', data, 'other')).status).toBe(403);

@@ -152,7 +152,7 @@ describe.runIf(HAS_HSM)('a node with an HSM', () => {
   });
 });
 
-describe.runIf(HAS_HSM)('the hardware verb', () => {
+describe.runIf(HAS_HSM)('the hardware command', () => {
   const wrap = (change: object, pin = PIN) =>
     ownHardware({ action: 'wrap', wrapping: { ...KEY, ...change }, pin, data: 'key' });
 

@@ -25,12 +25,12 @@ async function answer(method: string, path: string, body?: string | Buffer) {
 }
 
 describe('the router', () => {
-  it('answers with what the verb returns, and with an empty 204 when it returns nothing', async () => {
+  it('answers with what the command returns, and with an empty 204 when it returns nothing', async () => {
     expect(await answer('GET', '/v1/thing?name=a%20b')).toEqual({ status: 200, body: { name: 'a b' } });
     expect(await answer('PUT', '/v1/thing')).toEqual({ status: 204, body: undefined });
   });
 
-  it('gives the verb the parsed body, and undefined for none', async () => {
+  it('gives the command the parsed body, and undefined for none', async () => {
     expect((await answer('POST', '/v1/echo', '{"x":1}')).body).toEqual({ body: { x: 1 } });
     expect((await answer('POST', '/v1/echo')).body).toEqual({});
   });
@@ -39,7 +39,7 @@ describe('the router', () => {
     ['DELETE', '/v1/thing'],
     ['GET', '/v1/thing/more'],
     ['GET', '//'],
-  ])('has no verb %s %s', async (method, path) => {
+  ])('has no command %s %s', async (method, path) => {
     const { status, body } = await answer(method, path);
     expect([status, body.message]).toEqual([404, `no verb ${method} ${path}`]);
   });

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { rmSync, truncateSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { agentCommands } from '../../../../src/agent/http/commands.js';
 import { dispatch } from '../../../../src/agent/http/router.js';
-import { verbs } from '../../../../src/agent/http/verbs.js';
 import { AgentClient, unixChannel } from '../../../../src/channel/index.js';
 import type { ClusterPlatform, MachineView } from '../../../../src/cluster/access.js';
 import {
@@ -33,7 +33,7 @@ async function keepIn(disk: SnapshotDir, index: number, state?: string) {
 /** A machine with a disk of its own, whose agent answers over a socket. */
 async function machine() {
   const { node } = fakeNode();
-  const routes = verbs(node);
+  const routes = agentCommands(node);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
   return { disk: new SnapshotDir(node.home.snapshots), agent: new AgentClient(unixChannel(socket)) };
 }

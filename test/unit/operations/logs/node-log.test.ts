@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { agentCommands } from '../../../../src/agent/http/commands.js';
 import { dispatch } from '../../../../src/agent/http/router.js';
-import { verbs } from '../../../../src/agent/http/verbs.js';
 import { agentLog } from '../../../../src/agent/log.js';
 import { unixChannel } from '../../../../src/channel/index.js';
 import { merged } from '../../../../src/operations/logs/lines.js';
@@ -18,7 +18,7 @@ describe.each([
 ] as const)('a node whose platform has %s', (_, source) => {
   it('has every line shown once while its agent stops and returns', async () => {
     const { node } = fakeNode({}, { log: agentLog(ID, () => undefined) });
-    const routes = verbs(node);
+    const routes = agentCommands(node);
     let isUp = true;
     const socket = await serve((request, response) => (isUp ? dispatch(routes, request, response) : request.destroy()));
     const file = node.home.engineLog;

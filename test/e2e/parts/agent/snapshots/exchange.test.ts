@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
+import { agentCommands } from '../../../../../src/agent/http/commands.js';
 import { dispatch } from '../../../../../src/agent/http/router.js';
-import { verbs } from '../../../../../src/agent/http/verbs.js';
 import type { Node } from '../../../../../src/agent/node.js';
 import { AgentClient, unixChannel } from '../../../../../src/channel/index.js';
 import type { RuntimeConfiguration } from '../../../../../src/schema/index.js';
@@ -32,7 +32,7 @@ async function machine(engine: object, location: Bucket) {
   const asMember = () => ({ ...engine, withToken: () => engine, close: async () => undefined });
   const there = { ...node, engine: { ...node.engine, asMember } } as unknown as Node;
   there.memory.update({ configuration: copyingTo(location) });
-  const routes = verbs(there);
+  const routes = agentCommands(there);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
   return { agent: new AgentClient(unixChannel(socket)), disk: new SnapshotDir(node.home.snapshots) };
 }

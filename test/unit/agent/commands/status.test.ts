@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { status } from '../../../../src/agent/verbs/status.js';
+import { status } from '../../../../src/agent/commands/status.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { type FakeEngine, fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';

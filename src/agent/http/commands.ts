@@ -24,6 +24,15 @@ import {
   unsealRequest,
   uploadedPiece,
 } from '../../protocol/index.js';
+import { ceremony } from '../commands/ceremony.js';
+import { configure, enrol } from '../commands/configure.js';
+import { forgetInitialization, initialization, initialize, withdrawInitialization } from '../commands/initialize.js';
+import { join } from '../commands/join.js';
+import { leave, open, recover, restart, wipe } from '../commands/lifecycle.js';
+import { logsCommand } from '../commands/logs.js';
+import { status } from '../commands/status.js';
+import { startTrial, stopTrial } from '../commands/trial.js';
+import { unseal } from '../commands/unseal.js';
 import { builtInPlugins } from '../engine/plugins.js';
 import { followAdmission, whileAside } from '../entry/virtual-ip.js';
 import { certificateRequest } from '../keys/keys.js';
@@ -34,19 +43,10 @@ import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
 import { replicate } from '../snapshots/keep-replicating.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
-import { ceremony } from '../verbs/ceremony.js';
-import { configure, enrol } from '../verbs/configure.js';
-import { forgetInitialization, initialization, initialize, withdrawInitialization } from '../verbs/initialize.js';
-import { join } from '../verbs/join.js';
-import { leave, open, recover, restart, wipe } from '../verbs/lifecycle.js';
-import { logsVerb } from '../verbs/logs.js';
-import { status } from '../verbs/status.js';
-import { startTrial, stopTrial } from '../verbs/trial.js';
-import { unseal } from '../verbs/unseal.js';
 import type { Route } from './router.js';
 
-/** The routes of the local API. Verbs that change the node run one at a time; reads never wait for them. */
-export function verbs(node: Node): Route[] {
+/** The routes of the local API. Commands that change the node run one at a time; reads never wait for them. */
+export function agentCommands(node: Node): Route[] {
   const change =
     (work: (body: unknown, query: URLSearchParams) => Promise<unknown>): Route['answer'] =>
     (body, query) =>
@@ -57,7 +57,7 @@ export function verbs(node: Node): Route[] {
   const { machine_id } = node.identity;
   const everybody: Route[] = [
     { method: 'GET', path: '/v1/status', answer: (_, query) => status(node, query.get('engine') !== 'unasked') },
-    { method: 'GET', path: '/v1/logs', answer: logsVerb(node) },
+    { method: 'GET', path: '/v1/logs', answer: logsCommand(node) },
     {
       method: 'GET',
       path: '/v1/enrolment',
@@ -77,7 +77,7 @@ export function verbs(node: Node): Route[] {
     { method: 'POST', path: '/v1/restart', answer: change(() => whileAside(node, () => restart(node))) },
     { method: 'POST', path: '/v1/leave', answer: change(() => whileAside(node, () => leave(node))) },
   ];
-  return [...everybody, ...(node.identity.role === 'seal' ? sealVerbs(node, change) : memberVerbs(node, change))];
+  return [...everybody, ...(node.identity.role === 'seal' ? sealCommands(node, change) : memberCommands(node, change))];
 }
 
 /** A change is written to the disk first, and the agent would hang with it. */
@@ -92,7 +92,7 @@ function refuseWhileDiskHangs({ faults, identity }: Node): void {
 
 type Change = (work: (body: unknown, query: URLSearchParams) => Promise<unknown>) => Route['answer'];
 
-function memberVerbs(node: Node, change: Change): Route[] {
+function memberCommands(node: Node, change: Change): Route[] {
   return [
     { method: 'GET', path: '/v1/init', answer: () => initialization(node) },
     { method: 'POST', path: '/v1/init', answer: change((body) => initialize(node, initRequest.parse(body))) },
@@ -149,7 +149,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
     { method: 'POST', path: '/v1/audit/drain', answer: () => node.audit.drain() },
     { method: 'POST', path: '/v1/snapshots/drain', answer: () => drainSnapshots(node) },
     { method: 'POST', path: '/v1/wipe', answer: change(() => whileAside(node, () => wipe(node))) },
-    ...snapshotVerbs(node),
+    ...snapshotCommands(node),
   ];
 }
 
@@ -157,7 +157,7 @@ function memberVerbs(node: Node, change: Change): Route[] {
  * They may take long, and none but the restore changes more than which snapshots are kept. So they do not wait for each
  * other, and an engine that hangs during a restore can be restarted.
  */
-function snapshotVerbs(node: Node): Route[] {
+function snapshotCommands(node: Node): Route[] {
   const snapshots = servedSnapshots(node);
   const exchanged = exchangedSnapshots(node);
   const path = '/v1/snapshots';
@@ -191,7 +191,7 @@ function snapshotVerbs(node: Node): Route[] {
   ];
 }
 
-function sealVerbs(node: Node, change: Change): Route[] {
+function sealCommands(node: Node, change: Change): Route[] {
   return [
     {
       method: 'PUT',

@@ -2,7 +2,7 @@ import { rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ceremony } from '../../../../src/agent/verbs/ceremony.js';
+import { ceremony } from '../../../../src/agent/commands/ceremony.js';
 import { ceremonyRequest } from '../../../../src/schema/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { open } from '../../../../src/agent/verbs/lifecycle.js';
+import { open } from '../../../../src/agent/commands/lifecycle.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 
 describe('open', () => {

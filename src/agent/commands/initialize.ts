@@ -42,7 +42,7 @@ export async function initialize(node: Node, request: InitRequest): Promise<Init
 }
 
 /**
- * Withdraws an initialization that the engine never received. Verbs run one at a time, so none is in progress when this
+ * Withdraws an initialization that the engine never received. Commands run one at a time, so none is in progress when this
  * answers. Does nothing if the engine is initialized.
  */
 export async function withdrawInitialization(node: Node, operation: string): Promise<void> {

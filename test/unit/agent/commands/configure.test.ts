@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { configure } from '../../../../src/agent/verbs/configure.js';
+import { configure } from '../../../../src/agent/commands/configure.js';
 import type { RuntimeConfiguration } from '../../../../src/schema/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { unseal } from '../../../../src/agent/verbs/unseal.js';
+import { unseal } from '../../../../src/agent/commands/unseal.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 

@@ -1,20 +1,20 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { status } from '../../../../src/agent/commands/status.js';
+import { agentCommands } from '../../../../src/agent/http/commands.js';
 import { dispatch } from '../../../../src/agent/http/router.js';
-import { verbs } from '../../../../src/agent/http/verbs.js';
 import { ensureKeys } from '../../../../src/agent/keys/keys.js';
 import type { Node } from '../../../../src/agent/node.js';
-import { status } from '../../../../src/agent/verbs/status.js';
 import { AgentClient, unixChannel } from '../../../../src/channel/index.js';
 import { digestOf } from '../../../../src/schema/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION, IDENTITY } from '../../../support/agent/machine.js';
 import { ask, serve } from '../../../support/agent/socket-server.js';
 
-/** Serves the verbs of a node on a real socket, with an operator's client for them. */
+/** Serves the commands of a node on a real socket, with an operator's client for them. */
 async function reach(node: Node) {
-  const routes = verbs(node);
+  const routes = agentCommands(node);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
   return { socket, agent: new AgentClient(unixChannel(socket)) };
 }
@@ -27,7 +27,7 @@ async function enrolled(node: Node): Promise<void> {
   writeFileSync(node.home.tls.serverCa, door);
 }
 
-describe('the verbs of a member', () => {
+describe('the commands of a member', () => {
   it('report the status of a machine that has only booted', async () => {
     const { agent } = await reach(fakeNode().node);
     expect(await agent.status()).toMatchObject({
@@ -120,7 +120,7 @@ describe('the verbs of a member', () => {
   });
 });
 
-describe('verbs that change a node', () => {
+describe('commands that change a node', () => {
   it('run one at a time, while the status can still be read', async () => {
     const { node, calls } = fakeNode();
     let finish = (): void => undefined;
@@ -140,14 +140,14 @@ describe('verbs that change a node', () => {
 });
 
 describe('roles', () => {
-  it('give a member no verbs of a seal server, and a seal server none of a member', async () => {
+  it('give a member no commands of a seal server, and a seal server none of a member', async () => {
     const member = await reach(fakeNode().node);
     const seal = await reach(fakeNode({}, { identity: { ...IDENTITY, role: 'seal' } }).node);
     const statusOf = async (socket: string, method: string, path: string) => (await ask(socket, method, path)).status;
     expect(await statusOf(member.socket, 'PUT', '/v1/transit')).toBe(404);
     expect(await statusOf(member.socket, 'POST', '/v1/transit/token')).toBe(404);
-    for (const verb of ['init', 'join', 'open', 'unseal', 'wipe']) {
-      expect(await statusOf(seal.socket, 'POST', `/v1/${verb}`)).toBe(404);
+    for (const command of ['init', 'join', 'open', 'unseal', 'wipe']) {
+      expect(await statusOf(seal.socket, 'POST', `/v1/${command}`)).toBe(404);
     }
   });
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { ceremony } from '../../../../src/agent/commands/ceremony.js';
+import { closeLeftOpen } from '../../../../src/agent/commands/open-ceremony.js';
 import { writeConfiguration } from '../../../../src/agent/node.js';
-import { ceremony } from '../../../../src/agent/verbs/ceremony.js';
-import { closeLeftOpen } from '../../../../src/agent/verbs/open-ceremony.js';
 import { AgentClient } from '../../../../src/channel/index.js';
 import { ceremonyEngine, takeTurn } from '../../../../src/cluster/keys/ceremony.js';
 import type { WorkingStore } from '../../../../src/custody/index.js';

@@ -14,7 +14,7 @@ const DISK_MS = 2_000;
 const NEWLINE = 0x0a;
 
 /** `GET /v1/logs`: the agent's log from its memory, and the engine's from the disk. Never the audit log. */
-export function logsVerb(node: Pick<Node, 'home' | 'log' | 'faults'>): Route['answer'] {
+export function logsCommand(node: Pick<Node, 'home' | 'log' | 'faults'>): Route['answer'] {
   // A read from a disk that hangs blocks one of the agent's four I/O threads, so only one is begun.
   const reads = new Serializer();
   let isOverdue = false;

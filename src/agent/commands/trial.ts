@@ -19,7 +19,7 @@ import {
   trialSockets,
 } from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
-import { askMachine } from '../engine/machine-verb.js';
+import { askMachine } from '../engine/root-command.js';
 import { UnitSupervisor } from '../engine/unit-supervisor.js';
 import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { join } from '../../../../src/agent/verbs/join.js';
+import { join } from '../../../../src/agent/commands/join.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';

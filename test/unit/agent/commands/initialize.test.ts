@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { initialization, initialize } from '../../../../src/agent/verbs/initialize.js';
+import { initialization, initialize } from '../../../../src/agent/commands/initialize.js';
 import { EngineUnreachable } from '../../../../src/engine/index.js';
 import type { InitRequest } from '../../../../src/schema/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';

@@ -9,7 +9,7 @@ const LONGEST_REQUEST = 64 * 1024;
 /** More than all of the tools' own deadlines. */
 const ANSWER_MS = 90_000;
 
-/** The hardware as an agent under systemd uses it: it sees no devices, so root runs the tools. @param socket of the verbs */
+/** The hardware as an agent under systemd uses it: it sees no devices, so root runs the tools. @param socket of the commands */
 export function hardwareBehind(socket: string): Hardware {
   return async (request) => {
     const connection = createConnection({ path: socket, signal: AbortSignal.timeout(ANSWER_MS) });
@@ -22,7 +22,7 @@ export function hardwareBehind(socket: string): Hardware {
 }
 
 /** Root's side: answers the one request on standard input. */
-export async function answerHardwareVerb(): Promise<void> {
+export async function answerHardwareCommand(): Promise<void> {
   const answer = await requestIn(process.stdin)
     .then(ownHardware)
     .then(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { unseal } from '../../../../src/agent/verbs/unseal.js';
+import { unseal } from '../../../../src/agent/commands/unseal.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 

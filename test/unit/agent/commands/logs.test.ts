@@ -2,8 +2,8 @@ import { appendFileSync, linkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { rotateLog } from '../../../../src/agent/engine/log-file.js';
+import { agentCommands } from '../../../../src/agent/http/commands.js';
 import { dispatch } from '../../../../src/agent/http/router.js';
-import { verbs } from '../../../../src/agent/http/verbs.js';
 import { agentLog } from '../../../../src/agent/log.js';
 import { noteFault } from '../../../../src/agent/watch/faults.js';
 import { AgentClient, unixChannel } from '../../../../src/channel/index.js';
@@ -16,7 +16,7 @@ vi.mock('../../../../src/lib/log-file.js', { spy: true });
 
 async function running() {
   const { node } = fakeNode({}, { log: agentLog('a-00000001', () => undefined) });
-  const routes = verbs(node);
+  const routes = agentCommands(node);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
   const logs = async (request: Partial<LogsRequest> = {}) => {
     const reply = await new AgentClient(unixChannel(socket)).logs({ lines: 10, ...request });

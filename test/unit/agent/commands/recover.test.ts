@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { recover } from '../../../../src/agent/verbs/lifecycle.js';
+import { recover } from '../../../../src/agent/commands/lifecycle.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
 import { IDENTITY } from '../../../support/agent/machine.js';
 

@@ -1,24 +1,24 @@
 import { createConnection } from 'node:net';
 import { text } from 'node:stream/consumers';
 
-/** What the verbs do that are not about the engine. */
+/** What the commands do that are not about the engine. */
 const OTHERS = {
   filter: 'load its packet filter',
   'start-trial': 'start the upgrade trial',
   'stop-trial': 'delete the upgrade trial',
 };
 
-type Verb = 'start' | 'stop' | 'restart' | 'restart-at-once' | 'reload' | 'wipe' | keyof typeof OTHERS;
+type RootCommand = 'start' | 'stop' | 'restart' | 'restart-at-once' | 'reload' | 'wipe' | keyof typeof OTHERS;
 
 /**
- * Has systemd do this to the engine, or one of {@link OTHERS}. One verb is written and one line is read.
+ * Has systemd do this to the engine, or one of {@link OTHERS}. One command is written and one line is read.
  * This is the only way in which an agent can have anything done as root.
  */
-export async function askMachine(socket: string, verb: Verb): Promise<void> {
+export async function askMachine(socket: string, command: RootCommand): Promise<void> {
   const connection = createConnection(socket);
-  connection.write(`${verb}\n`);
+  connection.write(`${command}\n`);
   const answer = (await text(connection)).trim();
   if (answer === 'ok') return;
-  const what = (OTHERS as Partial<Record<Verb, string>>)[verb] ?? `${verb} its engine`;
+  const what = (OTHERS as Partial<Record<RootCommand, string>>)[command] ?? `${command} its engine`;
   throw new Error(`the machine did not ${what}: ${answer || 'no answer'}`);
 }
