@@ -8,7 +8,7 @@ import { wayToRoot } from '../operations/adopt/compatibility.js';
 import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
 import { type HandedOver, handOverJob } from '../operations/adopt/hand-over.js';
 import { type ForeignCluster, inspectExternal } from '../operations/adopt/inspect.js';
-import { type JointReport, joinOutsideJob } from '../operations/adopt/join.js';
+import { joinOutsideJob, type MixedReport } from '../operations/adopt/join.js';
 import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
@@ -224,7 +224,7 @@ function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): st
   return `${render(result)}\nNext: remove standbyOf from the stack, deploy, and take a snapshot.${shares}`;
 }
 
-function renderJoined(name: string, { cluster_id, leader, votes }: JointReport): string {
+function renderJoined(name: string, { cluster_id, leader, votes }: MixedReport): string {
   return [
     `the machines of ${name} are in cluster ${cluster_id}, whose leader is ${leader}: ${votes}`,
     `Now move its clients: \`quorate env ${name}\` prints the new address and CA.`,
@@ -232,7 +232,7 @@ function renderJoined(name: string, { cluster_id, leader, votes }: JointReport):
   ].join('\n');
 }
 
-function renderLeft({ cluster_id, leader, votes }: JointReport): string {
+function renderLeft({ cluster_id, leader, votes }: MixedReport): string {
   return `these machines have left cluster ${cluster_id}, and ${leader} is its leader: ${votes}`;
 }
 

@@ -18,7 +18,7 @@ import {
   reasonOf,
 } from '../../schema/index.js';
 import { canShare, toShamir } from './keys.js';
-import { type JointView, tokenRefused } from './mixed-cluster.js';
+import { type MixedView, tokenRefused } from './mixed-cluster.js';
 import { type ForeignPlugin, lackedByImage, neededPlugins, stackEntry } from './plugins.js';
 
 /** What decides whether machines may join a running cluster that Quorate did not create. */
@@ -28,7 +28,7 @@ export interface Candidate {
   readonly seal: Pick<SealStatus, 'type' | 'storage_type' | 'version'>;
   /** Policies of the person's token. */
   readonly policies: readonly string[];
-  readonly members: JointView['members'];
+  readonly members: MixedView['members'];
   /** Paths of its secrets engines and auth methods, each with a slash at its end. */
   readonly mounts: readonly string[];
   /** Plugins that its mounts use and that the engine of our machines lacks, as `ldap (auth/ldap/)`. */
@@ -76,7 +76,7 @@ export async function identify(server: EngineClient): Promise<string> {
  *
  * @throws QuorateError `QRT-ADOPT` with what is in the way and its fix
  */
-export async function assertFits({ access, spec }: JobContext, { engine, members }: JointView): Promise<void> {
+export async function assertFits({ access, spec }: JobContext, { engine, members }: MixedView): Promise<void> {
   const [health, seal, token, secrets, logins, devices, special] = await Promise.all([
     engine.health(),
     engine.sealStatus(),

@@ -16,8 +16,8 @@ import type { Adopted } from './from-snapshot.js';
 import { remember, restoreSettings } from './join.js';
 import { hasAdopted, keepKeys } from './keys.js';
 import { joiningOf } from './leave.js';
-import { giveVotes, type Joint, type RunContext, takeOut, votesLast } from './members.js';
-import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
+import { type AdoptionContext, giveVotes, type RunContext, takeOut, votesLast } from './members.js';
+import { type MixedCluster, type MixedView, votesAfter } from './mixed-cluster.js';
 
 /** The result of taking a running cluster over. */
 export interface HandedOver extends Adopted {
@@ -43,9 +43,9 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
     const isOurs = (await hasAdopted(context)) && (await joiningOf(context).catch(() => null)) === null;
     if (isOurs) return { steps: [joinRemaining], conclude };
     const joining = await joiningOf(context);
-    const joint: Joint = { cluster, joining };
+    const adoption: AdoptionContext = { cluster, joining };
     const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
-    const view = await onceReady(context, joint, nodes, { voting: !votesLast(context) });
+    const view = await onceReady(context, adoption, nodes, { voting: !votesLast(context) });
     const others = view.members.map(({ id }) => id).filter((id) => !nodes.includes(id));
     const ordered = others.toSorted((a, b) => Number(a === view.leader) - Number(b === view.leader));
     let manifest: SnapshotManifest | undefined;
@@ -54,17 +54,17 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
         step: { type: 'take-foreign-snapshot', cluster: joining.clusterId },
         reason: 'it allows a rollback, and shows which shares are valid',
         run: async (ctx) => {
-          manifest = await untilIntact(ctx, () => taken(ctx, joint));
+          manifest = await untilIntact(ctx, () => taken(ctx, adoption));
         },
       },
-      ...(votesLast(context) ? [voting(joint, view, nodes)] : []),
+      ...(votesLast(context) ? [voting(adoption, view, nodes)] : []),
       ...ordered.map(
         (node, index): JobStep => ({
           step: { type: node === view.leader ? 'remove-leader' : 'remove', node },
           reason: votesAfter(view, { joined: nodes, left: ordered.slice(0, index + 1) }),
           run: async (ctx) => {
-            await onceReady(ctx, joint, nodes, { voting: true });
-            await takeOut(ctx, joint, node);
+            await onceReady(ctx, adoption, nodes, { voting: true });
+            await takeOut(ctx, adoption, node);
           },
         }),
       ),
@@ -75,7 +75,7 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
         run: async (ctx) => {
           const { engine, leader } = await cluster.observe(ctx, joining);
           await setUp(ctx, engine);
-          await restoreSettings(ctx, joint);
+          await restoreSettings(ctx, adoption);
           const { n: shares, t: threshold } = await engine.sealStatus();
           const generation = manifest?.shares ?? null;
           await keepKeys(ctx, leader, { shares, threshold, generation, messages: joining.messages });
@@ -92,11 +92,11 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
   };
 }
 
-function voting(joint: Joint, view: JointView, nodes: readonly string[]): JobStep {
+function voting(adoption: AdoptionContext, view: MixedView, nodes: readonly string[]): JobStep {
   return {
     step: { type: 'let-vote', nodes },
     reason: `so far they were non-voters: ${votesAfter(view, { joined: nodes })}`,
-    run: (ctx) => giveVotes(ctx, joint, nodes),
+    run: (ctx) => giveVotes(ctx, adoption, nodes),
   };
 }
 
@@ -106,10 +106,10 @@ const JUDGED_MS = 15_000;
 /** The cluster, once all of these nodes are healthy, and voters: only then can it do without another member. */
 async function onceReady(
   context: JobContext,
-  { cluster, joining }: Joint,
+  { cluster, joining }: AdoptionContext,
   nodes: readonly string[],
   { voting }: { readonly voting: boolean },
-): Promise<JointView> {
+): Promise<MixedView> {
   let missing = nodes;
   const ready = async () => {
     const view = await cluster.observe(context, joining);
@@ -126,7 +126,7 @@ async function onceReady(
   );
 }
 
-async function taken(ctx: RunContext, { cluster, joining }: Joint): Promise<SnapshotManifest> {
+async function taken(ctx: RunContext, { cluster, joining }: AdoptionContext): Promise<SnapshotManifest> {
   const { engine } = await cluster.observe(ctx, joining);
   const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: ctx.signal });
   return await ctx.access.snapshots.keep(archive, {

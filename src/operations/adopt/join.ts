@@ -5,11 +5,11 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
 import { assertFits, identify, opensAnywhere } from './compatibility.js';
 import { assertWaits } from './from-snapshot.js';
 import { messagesOf } from './keys.js';
-import { bringIn, giveVotes, type Joint, type RunContext, votesLast } from './members.js';
-import { type JointView, type MixedCluster, votesAfter } from './mixed-cluster.js';
+import { type AdoptionContext, bringIn, giveVotes, type RunContext, votesLast } from './members.js';
+import { type MixedCluster, type MixedView, votesAfter } from './mixed-cluster.js';
 
 /** A cluster that has members on both sides, after `--join` or `--leave`. */
-export interface JointReport {
+export interface MixedReport {
   readonly cluster_id: string;
   readonly leader: string;
   readonly voters: readonly string[];
@@ -31,8 +31,8 @@ export function joinOutsideJob(
   cluster: MixedCluster,
   from: Pick<JoiningRecord, 'address' | 'ca'>,
   ask: (threshold: number) => Promise<readonly string[]>,
-): Preparation<JointReport> {
-  return async (context): Promise<Job<JointReport>> => {
+): Preparation<MixedReport> {
+  return async (context): Promise<Job<MixedReport>> => {
     const { access, spec } = context;
     const known = (await new OpStateStore(access.store).read()).joining;
     if (known === null) await assertWaits(context);
@@ -53,15 +53,15 @@ export function joinOutsideJob(
       await remember(ctx, { ...joining, messages });
       return shares;
     };
-    const joint: Joint = { cluster, joining };
+    const adoption: AdoptionContext = { cluster, joining };
     const steps: JobStep[] = [
       ...(known === null ? [recording(joining)] : []),
-      ...(opensAnywhere(await view.engine.audit.list()) ? [] : [addingAudit(joint)]),
+      ...(opensAnywhere(await view.engine.audit.list()) ? [] : [addingAudit(adoption)]),
       ...left.map(
         (node): JobStep => ({
           step: { type: 'join-foreign-cluster', node, cluster: clusterId },
           reason: `it has no vote before all are verified: ${votesAfter(view, {})} until then`,
-          run: async (ctx) => await bringIn(ctx, joint, node, await given(ctx)),
+          run: async (ctx) => await bringIn(ctx, adoption, node, await given(ctx)),
         }),
       ),
       {
@@ -70,17 +70,17 @@ export function joinOutsideJob(
           ? `all are in sync and passed a test write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
           : `all are in sync and passed a test write: ${votesAfter(view, { joined: left })}`,
         run: async (ctx) => {
-          if (!votesLast(ctx)) await giveVotes(ctx, joint, left);
+          if (!votesLast(ctx)) await giveVotes(ctx, adoption, left);
           for (const node of left) await (await access.platform.agent(node)).setAdmitted(true);
         },
       },
     ];
-    return { steps: left.length === 0 ? [] : steps, conclude: async (ctx) => await reportOf(ctx, joint) };
+    return { steps: left.length === 0 ? [] : steps, conclude: async (ctx) => await reportOf(ctx, adoption) };
   };
 }
 
 /** Who leads and who votes now. */
-export async function reportOf(context: JobContext, { cluster, joining }: Joint): Promise<JointReport> {
+export async function reportOf(context: JobContext, { cluster, joining }: AdoptionContext): Promise<MixedReport> {
   const view = await cluster.observe(context, joining);
   return {
     cluster_id: joining.clusterId,
@@ -96,7 +96,7 @@ export async function remember({ access, lock }: RunContext, joining: JoiningRec
 }
 
 async function joiningRecord(
-  { engine, members }: JointView,
+  { engine, members }: MixedView,
   clusterId: string,
 ): Promise<Omit<JoiningRecord, 'address' | 'ca'>> {
   const { server_stabilization_time } = await engine.autopilot.configuration();
@@ -111,7 +111,7 @@ async function joiningRecord(
 }
 
 /** The nodes that have no vote, where they get one before the takeover, or no traffic yet. */
-async function notArrived(context: JobContext, view: JointView, nodes: readonly string[]): Promise<string[]> {
+async function notArrived(context: JobContext, view: MixedView, nodes: readonly string[]): Promise<string[]> {
   const { access } = context;
   const arrived = view.members.filter(({ voter }) => voter || votesLast(context)).map(({ id }) => id);
   const admitted = await Promise.all(
@@ -131,7 +131,7 @@ function recording(joining: JoiningRecord): JobStep {
 /** Path of the audit device that works on every machine. */
 const BRIDGE = 'quorate-joining';
 
-function addingAudit({ cluster, joining }: Joint): JobStep {
+function addingAudit({ cluster, joining }: AdoptionContext): JobStep {
   return {
     step: { type: 'add-audit-device', device: BRIDGE },
     reason:
@@ -144,7 +144,7 @@ function addingAudit({ cluster, joining }: Joint): JobStep {
 }
 
 /** Removes what {@link joinOutsideJob} has set on the foreign cluster itself. */
-export async function restoreSettings(ctx: RunContext, { cluster, joining }: Joint): Promise<void> {
+export async function restoreSettings(ctx: RunContext, { cluster, joining }: AdoptionContext): Promise<void> {
   const { engine } = await cluster.observe(ctx, joining);
   await engine.autopilot.configure({ server_stabilization_time: joining.stabilization });
   if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);

@@ -2,8 +2,8 @@ import { type JobContext, type JoiningRecord, membersOf, OpStateStore } from '..
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
-import { type JointReport, remember, reportOf, restoreSettings } from './join.js';
-import { type Joint, type RunContext, takeOut, votesLast } from './members.js';
+import { type MixedReport, remember, reportOf, restoreSettings } from './join.js';
+import { type AdoptionContext, type RunContext, takeOut, votesLast } from './members.js';
 import { type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /**
@@ -18,10 +18,10 @@ const RECONCILED_MS = 12_000;
  *
  * @throws QuorateError `QRT-ADOPT` when they join none, or when the cluster would lose its last own member
  */
-export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport> {
-  return async (context): Promise<Job<JointReport>> => {
+export function leaveOutsideJob(cluster: MixedCluster): Preparation<MixedReport> {
+  return async (context): Promise<Job<MixedReport>> => {
     const joining = await joiningOf(context);
-    const joint: Joint = { cluster, joining };
+    const adoption: AdoptionContext = { cluster, joining };
     const view = await cluster.observe(context, joining);
     const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
     const others = view.members.filter(({ id, voter, healthy }) => !nodes.includes(id) && voter && healthy !== false);
@@ -34,13 +34,13 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
         ...ordered.map((node, index) => ({
           step: { type: 'leave-foreign-cluster', node, cluster: joining.clusterId } as const,
           reason: votesAfter(view, { left: ordered.slice(0, index + 1) }),
-          run: (ctx: RunContext) => takeOut(ctx, joint, node),
+          run: (ctx: RunContext) => takeOut(ctx, adoption, node),
         })),
         {
           step: { type: 'wipe', nodes },
           reason: 'once autopilot cannot add them again; then they are standby machines again',
           run: async (ctx) => {
-            await staysWithout(ctx, joint, nodes);
+            await staysWithout(ctx, adoption, nodes);
             for (const node of nodes) await (await ctx.access.platform.agent(node)).wipe();
           },
         },
@@ -48,12 +48,12 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<JointReport>
           step: { type: 'set-back-cluster' },
           reason: 'its own stabilization time applies again, and the audit device for these machines is disabled',
           run: async (ctx) => {
-            await restoreSettings(ctx, joint);
+            await restoreSettings(ctx, adoption);
             await remember(ctx, null);
           },
         },
       ] satisfies JobStep[],
-      conclude: async (ctx) => await reportOf(ctx, joint),
+      conclude: async (ctx) => await reportOf(ctx, adoption),
     };
   };
 }
@@ -69,12 +69,12 @@ export async function joiningOf({ access, spec }: JobContext): Promise<JoiningRe
   );
 }
 
-async function staysWithout(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
+async function staysWithout(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
   let since = performance.now();
   const ruledOut = async () => {
-    const { members } = await joint.cluster.observe(ctx, joint.joining);
+    const { members } = await adoption.cluster.observe(ctx, adoption.joining);
     const back = members.filter(({ id }) => nodes.includes(id));
-    for (const { id } of back) await takeOut(ctx, joint, id);
+    for (const { id } of back) await takeOut(ctx, adoption, id);
     if (back.length > 0) since = performance.now();
     return performance.now() - since > RECONCILED_MS ? true : undefined;
   };

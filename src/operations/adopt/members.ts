@@ -4,12 +4,12 @@ import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
-import type { JointView, MixedCluster } from './mixed-cluster.js';
+import type { MixedCluster, MixedView } from './mixed-cluster.js';
 
 export type RunContext = Parameters<JobStep['run']>[0];
 
 /** A foreign cluster in progress into this environment, and how to reach its leader. */
-export interface Joint {
+export interface AdoptionContext {
   readonly cluster: MixedCluster;
   readonly joining: JoiningRecord;
 }
@@ -46,9 +46,14 @@ const REDIRECTED_MS = 5_000;
  * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Continues
  * where an interrupted run stopped.
  */
-export async function bringIn(ctx: RunContext, joint: Joint, node: string, shares: readonly string[]): Promise<void> {
+export async function bringIn(
+  ctx: RunContext,
+  adoption: AdoptionContext,
+  node: string,
+  shares: readonly string[],
+): Promise<void> {
   const non_voter = votesLast(ctx);
-  const view = non_voter ? await joint.cluster.observe(ctx, joint.joining) : await held(ctx, joint);
+  const view = non_voter ? await adoption.cluster.observe(ctx, adoption.joining) : await held(ctx, adoption);
   const agent = await ctx.access.platform.agent(node);
   const isMember = view.members.some(({ id }) => id === node);
   if (!isMember) {
@@ -67,12 +72,12 @@ export async function bringIn(ctx: RunContext, joint: Joint, node: string, share
   if (shares.length > 0) await unseal(ctx, node, shares, isMember ? LOADING_MS : 0);
   await agent.open();
   await unseal(ctx, node, shares, 0);
-  await prove(ctx, joint, node);
+  await prove(ctx, adoption, node);
 }
 
 /** Has autopilot hold back the votes of joiners, for as long as it can. */
-async function held(ctx: RunContext, joint: Joint): Promise<JointView> {
-  const view = await ledFor(ctx, joint, LEAST_LEADING_MS);
+async function held(ctx: RunContext, adoption: AdoptionContext): Promise<MixedView> {
+  const view = await ledFor(ctx, adoption, LEAST_LEADING_MS);
   const seconds = Math.min(LONGEST_HOLD_S, Math.floor(view.ledFor / 1000) - HOLD_MARGIN_S);
   await view.engine.autopilot.configure({ server_stabilization_time: `${seconds}s` });
   return view;
@@ -89,18 +94,18 @@ async function unseal({ access, signal }: RunContext, node: string, shares: read
 }
 
 /** Waits until the node is in sync and a write through it succeeds: a token that is revoked again at once. */
-async function prove(ctx: RunContext, joint: Joint, node: string): Promise<void> {
+async function prove(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
   const { access, signal } = ctx;
   const agent = await access.platform.agent(node);
   const own = await access.logins.connect('operator', await addressOf(ctx, node));
   let last = 'it was not asked';
   const proof = async () => {
-    const { appliedIndex } = await joint.cluster.observe(ctx, joint.joining);
+    const { appliedIndex } = await adoption.cluster.observe(ctx, adoption.joining);
     const behind = appliedIndex - ((await agent.status()).engine.applied_index ?? 0);
     last = `it is ${behind} entries behind the leader`;
     if (behind > Math.max(SLACK.entries, SLACK.share * appliedIndex)) return undefined;
     try {
-      const made = await own.withToken(joint.cluster.token).token.create({ policies: ['default'], ttl: '1m' });
+      const made = await own.withToken(adoption.cluster.token).token.create({ policies: ['default'], ttl: '1m' });
       await own.withToken(made.client_token).token.revokeSelf();
       return true;
     } catch (error) {
@@ -114,22 +119,22 @@ async function prove(ctx: RunContext, joint: Joint, node: string): Promise<void>
 }
 
 /** Lets autopilot give all of these nodes their votes, with the cluster's own settings, and waits for it. */
-export async function giveVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
-  const { engine, members } = await joint.cluster.observe(ctx, joint.joining);
+export async function giveVotes(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
+  const { engine, members } = await adoption.cluster.observe(ctx, adoption.joining);
   if (!votesLast(ctx)) {
-    await engine.autopilot.configure({ server_stabilization_time: joint.joining.stabilization });
-    return await awaitVotes(ctx, joint, nodes);
+    await engine.autopilot.configure({ server_stabilization_time: adoption.joining.stabilization });
+    return await awaitVotes(ctx, adoption, nodes);
   }
   // One at a time: OpenBao can lose one of two promotions that are in progress at the same time.
   for (const node of nodes) {
     if (!members.some(({ id, voter }) => id === node && voter)) await engine.raft.promote(node);
-    await awaitVotes(ctx, joint, [node]);
+    await awaitVotes(ctx, adoption, [node]);
   }
 }
 
-async function awaitVotes(ctx: RunContext, joint: Joint, nodes: readonly string[]): Promise<void> {
+async function awaitVotes(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
   const voting = async () => {
-    const { members } = await joint.cluster.observe(ctx, joint.joining);
+    const { members } = await adoption.cluster.observe(ctx, adoption.joining);
     const voters = members.filter(({ voter, healthy }) => voter && healthy === true).map(({ id }) => id);
     return nodes.every((node) => voters.includes(node)) ? true : undefined;
   };
@@ -141,11 +146,11 @@ async function awaitVotes(ctx: RunContext, joint: Joint, nodes: readonly string[
  * Takes a member out of the Raft configuration. One that leads gives up leadership first, and stays for a moment: it
  * forwards the requests of clients that it had redirected. Does nothing when it is not a member.
  */
-export async function takeOut(ctx: RunContext, joint: Joint, node: string): Promise<void> {
-  const observe = () => joint.cluster.observe(ctx, joint.joining);
+export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
+  const observe = () => adoption.cluster.observe(ctx, adoption.joining);
   let view = await observe();
   if (view.leader === node) {
-    view = await ledFor(ctx, joint, STEP_DOWN_SLEEP);
+    view = await ledFor(ctx, adoption, STEP_DOWN_SLEEP);
     if (view.leader === node) await view.engine.stepDown();
     const next = async () => {
       const observed = await observe();
@@ -163,9 +168,9 @@ export async function takeOut(ctx: RunContext, joint: Joint, node: string): Prom
 }
 
 /** The cluster once its leader has been the leader for this long: a hold needs it, and leadership must not move twice in a row. */
-async function ledFor(ctx: RunContext, joint: Joint, leastMs: number): Promise<JointView> {
+async function ledFor(ctx: RunContext, adoption: AdoptionContext, leastMs: number): Promise<MixedView> {
   const steady = async () => {
-    const view = await joint.cluster.observe(ctx, joint.joining);
+    const view = await adoption.cluster.observe(ctx, adoption.joining);
     return view.ledFor > leastMs ? view : undefined;
   };
   const observed = await waitUntil(steady, { deadlineMs: 3 * leastMs, intervalMs: 500, signal: ctx.signal });

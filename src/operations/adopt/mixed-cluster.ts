@@ -11,7 +11,7 @@ const ANSWER_MS = 2_000;
 type Whereabouts = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
 
 /** A cluster whose members are on both sides, as the one node that leads it reports it. */
-export interface JointView {
+export interface MixedView {
   /** Node id of the leader. */
   readonly leader: string;
   /** For how long it has been the leader, milliseconds, by its own clock. */
@@ -50,7 +50,7 @@ export class MixedCluster {
   }
 
   /** @throws QuorateError `QRT-NO-LEADER` when no member of this cluster leads it */
-  async observe(context: JobContext, where: Whereabouts): Promise<JointView> {
+  async observe(context: JobContext, where: Whereabouts): Promise<MixedView> {
     const observe = () => this.#find(context, where);
     const found = await waitUntil(observe, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal });
     if (found !== undefined) return found;
@@ -61,7 +61,7 @@ export class MixedCluster {
     );
   }
 
-  async #find({ access }: JobContext, { address, ca, clusterId }: Whereabouts): Promise<JointView | undefined> {
+  async #find({ access }: JobContext, { address, ca, clusterId }: Whereabouts): Promise<MixedView | undefined> {
     const machines = (await access.platform.machines()).filter(({ state }) => state === 'running');
     const ours = new Map<string, EngineClient>(
       await Promise.all(
@@ -108,7 +108,7 @@ export function tokenRefused(cause: unknown): QuorateError {
   );
 }
 
-async function viewOf(engine: EngineClient, { body }: Health, ca: string | null): Promise<JointView | undefined> {
+async function viewOf(engine: EngineClient, { body }: Health, ca: string | null): Promise<MixedView | undefined> {
   const [servers, autopilot, { active_time, raft_applied_index }] = await Promise.all([
     engine.raft.configuration(),
     engine.autopilot.state().catch(() => null),
@@ -133,7 +133,7 @@ async function viewOf(engine: EngineClient, { body }: Health, ca: string | null)
 
 /** Voters, and how many of them may fail, once these nodes vote and those do not: "5 voters, 2 may fail". */
 export function votesAfter(
-  { members }: Pick<JointView, 'members'>,
+  { members }: Pick<MixedView, 'members'>,
   { joined = [], left = [] }: { readonly joined?: readonly string[]; readonly left?: readonly string[] },
 ): string {
   const now = members.filter(({ voter }) => voter).map(({ id }) => id);
