@@ -1,4 +1,4 @@
-import { inTurn } from '../lib/index.js';
+import { serialized } from '../lib/index.js';
 import { AUDIT_DEVICE, ensureAudit } from './audit-device.js';
 import type { EngineClient } from './client/index.js';
 
@@ -12,7 +12,7 @@ const FORMER_PATH = 'quorate-former';
  * concurrently: nodes join in parallel.
  */
 export function makeWayForConfigured(engine: EngineClient): Promise<void> {
-  return inTurn(`audit devices of ${engine.address}`, () => moveDevice(engine));
+  return serialized(`audit devices of ${engine.address}`, () => moveDevice(engine));
 }
 
 async function moveDevice(engine: EngineClient): Promise<void> {

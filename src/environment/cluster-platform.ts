@@ -1,6 +1,6 @@
 import type { AgentClient } from '../channel/index.js';
 import { type ClusterPlatform, type MachineView, OpStateStore, readSpec, saveLastCopies } from '../cluster/index.js';
-import { inTurn, waitUntil } from '../lib/index.js';
+import { serialized, waitUntil } from '../lib/index.js';
 import { onCode, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { sealTokenFor } from './seal-server.js';
@@ -69,7 +69,7 @@ export async function drain(environment: Environment, machineId: string, options
   const { name, store, snapshots } = environment;
   const access = { store, snapshots, platform: clusterPlatform(environment, slownessOf(spec.settings)) };
   // Terraform destroys machines in parallel, and they have the same snapshots.
-  await inTurn(`snapshots of ${name}`, () => saveLastCopies(access, spec, listed, { ...PATIENCE, ...options }));
+  await serialized(`snapshots of ${name}`, () => saveLastCopies(access, spec, listed, { ...PATIENCE, ...options }));
 }
 
 /** @param isEnrolled only such a machine can have anything that is worth waiting for */

@@ -25,7 +25,7 @@ export { identitiesOf, identityOf, isAlive, type ProcessIdentity } from './proce
 export { endOfOutput, howItFailed, maskSecrets } from './program-output.js';
 export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
-export { inTurn, Serializer } from './serialize.js';
+export { Serializer, serialized } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';

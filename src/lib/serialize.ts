@@ -17,7 +17,7 @@ const last = new Map<string, Promise<unknown>>();
  * Runs work with the same key one at a time within this process. An aborted call returns before its work has
  * stopped; the next call for the same key must find the final state, not one in between.
  */
-export async function inTurn<T>(key: string, work: () => Promise<T>): Promise<T> {
+export async function serialized<T>(key: string, work: () => Promise<T>): Promise<T> {
   const turn = (last.get(key) ?? Promise.resolve()).then(work, work);
   last.set(key, turn);
   try {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { inTurn } from '../lib/index.js';
+import { serialized } from '../lib/index.js';
 import { host, imageDigest, machineId } from '../schema/index.js';
 import {
   decodeJson,
@@ -68,7 +68,7 @@ export class MachineRegistry {
     change: Partial<Pick<EnrolledMachine, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members'>>,
   ): Promise<void> {
     // Terraform works on several machines at once, and each may change the record of another.
-    await inTurn(`record of ${id}`, async () => {
+    await serialized(`record of ${id}`, async () => {
       const known = await this.get(id);
       if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
     });

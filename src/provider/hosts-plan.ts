@@ -16,7 +16,7 @@ export interface HostsChange {
  * The steps of a deploy that replaces the nodes one at a time, because a host has one address only; null when
  * every new node can run beside the old one. Like every membership plan it names nodes by slot.
  */
-export function planInTurn({ hosts, members, before, wanted }: HostsChange): readonly MembershipStep[] | null {
+export function planRolling({ hosts, members, before, wanted }: HostsChange): readonly MembershipStep[] | null {
   const replaced = before.filter(({ slot }) => wanted.some((one) => one.slot === slot && one.replaced));
   const waits = (slot: string) => hosts[slot]?.node_addresses.join() === members[slot]?.address;
   if (!replaced.some(({ slot }) => waits(slot))) return null;
@@ -52,8 +52,8 @@ export function afterRemovals(steps: readonly MembershipStep[]): readonly Member
 }
 
 /** What the plan says of its weakest moment, as summary and detail; null when a host may fail at every step. */
-export function hostsWarning(steps: readonly MembershipStep[], inTurn: boolean): [string, string] | null {
-  if (inTurn) {
+export function hostsWarning(steps: readonly MembershipStep[], rolling: boolean): [string, string] | null {
+  if (rolling) {
     return [
       'the nodes are replaced one at a time, because a host has one address only',
       `Each old node is wiped before its replacement starts${steps.some(({ tolerance }) => tolerance < 1) ? ', and the cluster cannot survive another failure meanwhile' : ''}. Nothing rolls back by itself, and no hook runs. A second address in \`nodeAddresses\` enables blue/green upgrades.`,

@@ -18,7 +18,7 @@ import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { Deployment } from './deployment.js';
 import type { PlanHandlerContext } from './framework/index.js';
-import { afterRemovals, hostsWarning, planInTurn } from './hosts-plan.js';
+import { afterRemovals, hostsWarning, planRolling } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
@@ -73,15 +73,15 @@ export function planMembership(
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
   if (problem) tell(ctx, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
   const hosts = hostsOf(config);
-  const inTurn =
-    hosts && prior && request && planInTurn({ hosts, members: prior.members, before, wanted: request.members });
+  const rolling =
+    hosts && prior && request && planRolling({ hosts, members: prior.members, before, wanted: request.members });
   const usual =
     request?.isComplete && capabilities
       ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
       : 'unknown';
-  const foreseen = inTurn && usual !== 'unknown' ? [...inTurn, ...afterRemovals(usual)] : usual;
+  const foreseen = rolling && usual !== 'unknown' ? [...rolling, ...afterRemovals(usual)] : usual;
   const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;
-  const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(inTurn)) : null;
+  const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(rolling)) : null;
   if (weakest) ctx.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
   const isUnexplained = prior?.converged === false && steps.length === 0 && !isOnlyDrift(prior.drift);

@@ -17,7 +17,7 @@ interface Context {
  * Replaces the members one at a time if a new machine waits for the address of an old one; else does nothing.
  * Each turn is a convergence that ends early, and a whole one has to follow. Can be repeated after a crash.
  */
-export async function replaceInTurn(environment: Environment, wanted: ClusterSpec, ctx: Context): Promise<void> {
+export async function replaceRolling(environment: Environment, wanted: ClusterSpec, ctx: Context): Promise<void> {
   if (wanted.hosts === null) return;
   const client = await environment.platformClient();
   const waiting = async () => {

@@ -52,7 +52,7 @@ export class Baseline {
     // Other checks change objects while they prepare, and writing an object back may affect them in turn. So objects
     // are recorded second, and only what still works after that counts.
     const [uses, objects] = phasesOf(inventory.checks);
-    for (const checks of [inTurnsByKind(uses), objects]) await baseline.#each(checks, failing, prepare);
+    for (const checks of [interleaveByKind(uses), objects]) await baseline.#each(checks, failing, prepare);
     await baseline.#each(uses, failing, async (check) => await trials.get(check)?.(engine));
     for (const check of failing.keys()) trials.delete(check);
     return baseline;
@@ -110,7 +110,7 @@ function phasesOf(checks: readonly Check[]): readonly [uses: Check[], objects: C
 }
 
 /** One check of each kind in turn, so that a budget cuts every kind short instead of leaving some out. */
-function inTurnsByKind(checks: readonly Check[]): Check[] {
+function interleaveByKind(checks: readonly Check[]): Check[] {
   const counts = new Map<CheckKind, number>();
   const turns = checks.map((check) => {
     counts.set(check.kind, (counts.get(check.kind) ?? 0) + 1);

@@ -140,7 +140,7 @@ export class OperationLock {
    * passed on: a lease that cannot be read does not count as held, but may do so again until it has run out.
    */
   assertHeld(): Promise<void> {
-    return Promise.race([this.inTurn(() => this.confirm()), this.gone]);
+    return Promise.race([this.serialized(() => this.confirm()), this.gone]);
   }
 
   /**
@@ -151,7 +151,7 @@ export class OperationLock {
     clearTimeout(this.heartbeat);
     // The store may owe an answer for minutes.
     if (this.loss.signal.aborted) return;
-    await this.inTurn(async () => {
+    await this.serialized(async () => {
       if (this.released) return;
       this.released = true;
       if (this.loss.signal.aborted) return;
@@ -233,7 +233,7 @@ export class OperationLock {
   /**
    * Heartbeat, checks and release write the same record. They take turns, or they would take each other for a rival.
    */
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
+  private serialized<T>(work: () => Promise<T>): Promise<T> {
     const result = this.turn.then(work);
     this.turn = result.catch(() => {});
     return result;

@@ -22,8 +22,8 @@ class RoundRobin {
       ? targets.filter(({ state }) => state !== 'draining')
       : targets.filter(({ state }) => state === 'healthy');
     const first = wanted.length === 0 ? 0 : this.#turn++ % wanted.length;
-    const inTurn = [...wanted.slice(first), ...wanted.slice(0, first)];
-    return inTurn.toSorted((a, b) => Number(b.isPreferred) - Number(a.isPreferred));
+    const rotated = [...wanted.slice(first), ...wanted.slice(0, first)];
+    return rotated.toSorted((a, b) => Number(b.isPreferred) - Number(a.isPreferred));
   }
 }
 

@@ -2,12 +2,12 @@ import { mkdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
-  inTurn,
   isBindable,
   minimalEnvironment,
   os,
   promptly,
   readLivePid,
+  serialized,
   spawnDetached,
   terminate,
   waitUntil,
@@ -51,7 +51,7 @@ const START_DEADLINE_MS = 10_000;
  */
 export function startBalancer(spec: BalancerSpec, signal?: AbortSignal): Promise<BalancerRecord> {
   const home = balancerDir(resolve(spec.root), spec.environment);
-  return promptly(signal, () => inTurn(home, () => start(spec, signal)));
+  return promptly(signal, () => serialized(home, () => start(spec, signal)));
 }
 
 async function start(spec: BalancerSpec, signal?: AbortSignal): Promise<BalancerRecord> {

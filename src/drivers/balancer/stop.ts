@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { identityOf, inTurn, promptly, terminate, terminateProcess } from '../../lib/index.js';
+import { identityOf, promptly, serialized, terminate, terminateProcess } from '../../lib/index.js';
 import { BalancerClient } from './client.js';
 import { balancerDir, balancerDirs, balancerFiles, balancerSocket, readBalancerRecord } from './record.js';
 
@@ -16,7 +16,7 @@ export async function haltBalancer(root: string, environment: string, signal?: A
 /** Ends the balancer of an environment and removes everything of it. Nothing happens when there is none. */
 export function stopBalancer(root: string, environment: string, signal?: AbortSignal): Promise<void> {
   const home = balancerDir(resolve(root), environment);
-  return promptly(signal, () => inTurn(home, () => removeBalancer(root, environment, signal)));
+  return promptly(signal, () => serialized(home, () => removeBalancer(root, environment, signal)));
 }
 
 /** Like {@link stopBalancer}, for a caller that is already running `inTurn`. */

@@ -3,9 +3,9 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import {
-  inTurn,
   minimalEnvironment,
   readLivePid,
+  serialized,
   spawnDetached,
   terminate,
   writeFileAtomically,
@@ -49,7 +49,7 @@ export class EnvironmentNetwork {
    * @param address the address that it had before; by default a free one
    */
   async plug(machine: string, zone: string, address?: string): Promise<string> {
-    return await inTurn(this.#dir, async () => {
+    return await serialized(this.#dir, async () => {
       const network = await this.#network();
       const { index, zones } = network;
       if (!zones.includes(zone)) await this.#write({ ...network, zones: [...zones, zone] });
@@ -61,7 +61,7 @@ export class EnvironmentNetwork {
 
   /** Networks from which operators, members and load balancers may reach the machines. */
   async access(): Promise<Omit<NonNullable<IdentityDocument['access']>, 'operator_key'>> {
-    const { host, machines } = networksOf(await inTurn(this.#dir, () => this.#network()));
+    const { host, machines } = networksOf(await serialized(this.#dir, () => this.#network()));
     return { operators: [host], members: [...machines], balancers: [host] };
   }
 
@@ -69,7 +69,7 @@ export class EnvironmentNetwork {
   async introduce(identity: IdentityDocument, program: string): Promise<void> {
     await mkdir(this.#identities, { recursive: true, mode: 0o700 });
     await writeFileAtomically(this.#identityOf(identity.address), JSON.stringify(identity));
-    await inTurn(this.#dir, async () => {
+    await serialized(this.#dir, async () => {
       if ((await readLivePid(this.#pid)) !== null) return;
       const log = join(this.#dir, 'metadata.log');
       await spawnDetached({
@@ -90,16 +90,16 @@ export class EnvironmentNetwork {
 
   /** @throws QuorateError `QRT-NO-ZONE` when no machine is in a zone of this name. */
   async cutOff(zone: string): Promise<void> {
-    await inTurn(this.#dir, async () => cutZone(...(await this.#zone(zone))));
+    await serialized(this.#dir, async () => cutZone(...(await this.#zone(zone))));
   }
 
   async reconnect(zone: string): Promise<void> {
-    await inTurn(this.#dir, async () => healZone(...(await this.#zone(zone))));
+    await serialized(this.#dir, async () => healZone(...(await this.#zone(zone))));
   }
 
   /** Removes the network and its service; the machines must be gone. */
   async remove(): Promise<void> {
-    await inTurn(this.#dir, async () => {
+    await serialized(this.#dir, async () => {
       await terminate(this.#pid, { graceMs: METADATA_GRACE_MS });
       const known = await this.#read();
       if (known && !(await isAnothers(known, known.owner ?? this.#dir))) await removeFabric(known);

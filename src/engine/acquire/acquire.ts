@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type EngineRelease, QuorateError } from '../../schema/index.js';
 import { cacheKey, engineCacheDir } from './cache/cache-dir.js';
 import { findCached } from './cache/find-cached.js';
-import { inTurn } from './cache/process-lock.js';
+import { withLock } from './cache/process-lock.js';
 import { removeDrafts } from './cache/publish.js';
 import { isUndelivered, orDiskFull } from './failures.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
@@ -62,7 +62,7 @@ export async function acquireEntry(
   const context: SourceContext = { entry, enginesDir, mirror, env, onProgress, signal };
   try {
     await mkdir(cacheDir, { recursive: true });
-    return await inTurn(join(cacheDir, `.${cacheKey(entry)}.turn`), { onProgress, signal }, async () => {
+    return await withLock(join(cacheDir, `.${cacheKey(entry)}.turn`), { onProgress, signal }, async () => {
       const made = await findCached(cacheDir, entry);
       if (made !== null) return made;
       await removeDrafts(cacheDir, entry);

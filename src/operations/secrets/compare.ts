@@ -105,7 +105,7 @@ async function writeAll(
   if (!(await mayWrite(cluster, location, paths))) throw noAccess(`the token may not write everything at ${asked}`);
   const { mounted, isGone } = diff;
   let isPartly = isGone;
-  const refusals = await inTurns(wanted, async ({ path, state, now }) => {
+  const refusals = await mapLimited(wanted, async ({ path, state, now }) => {
     try {
       if (mounted && state === 'missing' && (await writeInPart(copy, cluster, mounted, path))) {
         isPartly = true;
@@ -184,7 +184,7 @@ async function compared(
   // The name of a mount without a slash is not a secret, and must not restore the whole mount.
   if (isTree(location) && !asked.endsWith('/')) throw unknown(asked, true);
   const [before, now] = await Promise.all([pathsAt(restored, location), cluster ? pathsAt(cluster, location) : []]);
-  const differences = await inTurns([...new Set([...before, ...now])].toSorted(), async (path) => {
+  const differences = await mapLimited([...new Set([...before, ...now])].toSorted(), async (path) => {
     const [{ data: old }, now] = await Promise.all([
       storedAt(restored, location, path),
       cluster ? storedAt(cluster, location, path) : NOTHING,
@@ -251,7 +251,7 @@ function existing(changed: readonly SecretDifference[]): QuorateError {
 const AT_ONCE = 16;
 
 /** Runs `work` for every item, a few at a time; the results are in the order of the items. */
-async function inTurns<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+async function mapLimited<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (let at = 0; at < items.length; at += AT_ONCE) {
     results.push(...(await Promise.all(items.slice(at, at + AT_ONCE).map(work))));

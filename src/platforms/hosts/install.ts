@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { HostedMachine, type HostShell, ServicesNode } from '../../drivers/index.js';
 import { inspectImage, programsIn, ROOT_FILE, readManifest, serviceFiles } from '../../image/index.js';
-import { inTurn } from '../../lib/index.js';
+import { serialized } from '../../lib/index.js';
 import { type IdentityDocument, QuorateError } from '../../schema/index.js';
 import type { HostedRequest } from '../client.js';
 
@@ -82,7 +82,7 @@ export async function prepareServices(
 /** A compressed copy of a file, made once for all servers: engines and Node.js shrink to a third. */
 async function compressed(file: string, cache: string, sha256: string): Promise<string> {
   const path = join(cache, `${sha256}.gz`);
-  return await inTurn(path, async () => {
+  return await serialized(path, async () => {
     if (existsSync(path)) return path;
     await mkdir(cache, { recursive: true });
     const draft = `${path}.draft-${process.pid}`;

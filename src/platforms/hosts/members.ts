@@ -1,6 +1,6 @@
 // Which servers the packet filters of nodes on their servers' own addresses admit as members.
 import { firewallFix, type HostShell, ServicesNode, unreachedFrom } from '../../drivers/index.js';
-import { inTurn } from '../../lib/index.js';
+import { serialized } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
 import { isAbsent, type Servers } from './servers.js';
@@ -21,7 +21,7 @@ export function lacksMembers({ address, members = [] }: EnrolledMachine, nodes: 
  * @param lost nodes that the operator has given up, whose servers are not waited for
  */
 export async function admitServers(servers: Servers, lost: readonly string[], signal?: AbortSignal): Promise<void> {
-  await inTurn(`members of ${servers.environment}`, async () => {
+  await serialized(`members of ${servers.environment}`, async () => {
     const nodes = (await servers.nodes()).filter(({ address }) => hasPortBlock(address));
     const members = ipsOf(nodes);
     const admit = async (machine: EnrolledMachine) => {

@@ -29,7 +29,7 @@ import { pauseNotice } from '../pause.js';
 import { refuseEarly } from '../plan-refusal.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isKnownAs, isUnknown } from '../protocol/index.js';
-import { replaceInTurn } from '../rolling-replacement.js';
+import { replaceRolling } from '../rolling-replacement.js';
 import { refuseSettings } from '../settings-plan.js';
 import { warnOfMovedReads } from '../standby-reads.js';
 import { refuseProtected } from '../stop-guard.js';
@@ -158,7 +158,7 @@ async function apply(
   const environment = provider.environment(config.environment);
   await disownLost(environment, config, prior);
   try {
-    await replaceInTurn(environment, config, { signal, progress });
+    await replaceRolling(environment, config, { signal, progress });
     const observation = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);

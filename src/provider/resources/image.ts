@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { environmentPaths } from '../../environment/index.js';
-import { inTurn } from '../../lib/index.js';
+import { serialized } from '../../lib/index.js';
 import { bakeImage, imageInputsOf } from '../../operations/deploy/bake-image.js';
 import { type DeclaredImage, imagesOf } from '../../platforms/index.js';
 import { imageDigestOf, QuorateError } from '../../schema/index.js';
@@ -65,7 +65,7 @@ async function digestHere(
 export async function bakeOnDemand(ctx: HandlerContext<Deployment>, json: string): Promise<void> {
   // Terraform has checked these attributes against the schema.
   const declared = JSON.parse(json) as DeclaredImage;
-  await inTurn(`image ${declared.digest}`, () => bake(ctx, declared));
+  await serialized(`image ${declared.digest}`, () => bake(ctx, declared));
 }
 
 /** Checks the signature as well, if one is required: machines are created later, so none boots an unsigned image. */

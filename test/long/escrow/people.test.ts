@@ -91,6 +91,6 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
     console.info(`${engine}: people came ${came} times, ${Math.round((performance.now() - began) / 1000)} s`);
     await holders.proven('after the seal was lost');
     expect(await holders.entry()).toMatchObject({ seal: 'shamir', kind: 'unseal' });
-    expect(await holders.inTurn(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
+    expect(await holders.oneByOne(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
   });
 });

@@ -58,6 +58,6 @@ describe('a cluster whose shares are with people, and its standby environment', 
     console.info(`taken over with people's shares in ${Math.round(performance.now() - began)} ms`);
     expect(await there.status()).toMatchObject({ healthy: true, voters: 3, cluster_id });
     await there.proven('at the other place');
-    expect(await there.inTurn(['keys', 'verify'])).toMatchObject({ proven: true });
+    expect(await there.oneByOne(['keys', 'verify'])).toMatchObject({ proven: true });
   });
 });

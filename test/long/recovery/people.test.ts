@@ -26,7 +26,7 @@ describe('the recovery of a cluster whose shares are with people', () => {
     expect(started.exitCode, started.text).toBe(0);
     const without = await lab.quorate(['recover', 'token', lab.environment], { input: 'nothing\n' });
     expect(without).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-WRONG-SHARE') });
-    expect(await holders.inTurn(['recover', 'token'])).toMatchObject({ given: 2, made: true });
+    expect(await holders.oneByOne(['recover', 'token'])).toMatchObject({ given: 2, made: true });
     const { stdout } = await holders.quorate('recover', 'list', lab.environment, 'sys/policy/');
     expect(stdout).toContain('quorate-operator');
     const came = await holders.untilOpen(() => holders.quorate('recover', 'finish', lab.environment));

@@ -34,8 +34,8 @@ describe.each(ENGINES)('a cluster whose shares are with people, %s', (engine) =>
 
   test('a snapshot from before a rekey needs the shares of that time', async () => {
     const id = await take();
-    expect(await holders.inTurn(['keys', 'rekey'])).toMatchObject({ made: true });
-    expect(await holders.inTurn(['keys', 'verify'], 'pending')).toMatchObject({ proven: true });
+    expect(await holders.oneByOne(['keys', 'rekey'])).toMatchObject({ made: true });
+    expect(await holders.oneByOne(['keys', 'verify'], 'pending')).toMatchObject({ proven: true });
     const plan = await holders.quorate('restore', lab.environment, '--snapshot', id, '--plan');
     expect(plan.text).toContain('2 of the shares from that time are needed, which are held by');
     const restored = await holders.quorate('restore', lab.environment, '--snapshot', id);
@@ -74,7 +74,7 @@ describe.each(ENGINES)('a cluster whose shares are with people, %s', (engine) =>
     expect(await lab.status()).toMatchObject({ seal: { type: 'transit' } });
     await holders.proven('sealed by transit');
     expect(await kind()).toBe('recovery');
-    expect(await holders.inTurn(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
+    expect(await holders.oneByOne(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
   });
 
   test('a change back to Shamir makes them unseal shares again', async () => {
@@ -84,6 +84,6 @@ describe.each(ENGINES)('a cluster whose shares are with people, %s', (engine) =>
     expect(await lab.status()).toMatchObject({ seal: { type: 'shamir' } });
     await holders.proven('sealed by shares');
     expect(await kind()).toBe('unseal');
-    expect(await holders.inTurn(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
+    expect(await holders.oneByOne(['keys', 'verify'])).toMatchObject({ of: 'shares in force', proven: true });
   });
 });

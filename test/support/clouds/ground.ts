@@ -168,14 +168,14 @@ function rulesOf(
     const { address, port, backendPort, backends, probe, failsOpen } = balancer;
     const ready = backends.filter((one) => healthy.has(one));
     const chosen = ready.length === 0 && failsOpen ? backends : ready;
-    const inTurn = (value: (one: string) => unknown) =>
+    const sequence = (value: (one: string) => unknown) =>
       `numgen inc mod ${chosen.length} map { ${chosen.map((one, at) => `${at} : ${value(one)}`).join(', ')} }`;
     const client = `iifname uplink ip daddr ${address} tcp dport ${port}`;
     sources.push(`${isProbe} snat to ${probe.from}`);
     if (backendPort !== null && chosen.length > 0)
-      destinations.push(`${client} dnat to ${inTurn((one) => one)} : ${backendPort}`);
+      destinations.push(`${client} dnat to ${sequence((one) => one)} : ${backendPort}`);
     if (backendPort === null) {
-      if (chosen.length > 0) marks.push(`${client} ct state new ct mark 0 ct mark set ${inTurn(markOf)}`);
+      if (chosen.length > 0) marks.push(`${client} ct state new ct mark 0 ct mark set ${sequence(markOf)}`);
       marks.push(
         ...backends.map((one) => `${isProbe} ip daddr ${one} ct mark set ${markOf(one)}`),
         'iifname uplink meta mark set ct mark',

@@ -41,7 +41,7 @@ export class Holders {
   async found(binary: string): Promise<void> {
     symlinkSync(binary, path.join(this.lab.dir, 'engine'));
     await this.untilOpen(() => this.deploy());
-    this.root = z.object({ token: z.string() }).parse(await this.inTurn(['keys', 'root'])).token;
+    this.root = z.object({ token: z.string() }).parse(await this.oneByOne(['keys', 'root'])).token;
     const root = await this.asRoot();
     await this.access.prepareMount('', root);
     await root.kv2(MOUNT).put('kept', { value: 'from the beginning' });
@@ -75,7 +75,7 @@ export class Holders {
   }
 
   /** Each of the two runs the command with their own share. Returns the output of the last run. */
-  async inTurn(args: readonly string[], which: Which = 'in force'): Promise<unknown> {
+  async oneByOne(args: readonly string[], which: Which = 'in force'): Promise<unknown> {
     let last: Outcome | undefined;
     for (const share of await this.shares(which)) {
       last = await this.lab.quorate([...args, this.environment, '--json'], { input: `${share}\n` });

@@ -43,7 +43,7 @@ export class Hypervisor {
 
   /** Returns its address as soon as it is switched on, as a cloud does. */
   create({ name, userData, id, ...wishes }: ServerRequest): Promise<string> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       if (!HOST_NAME.test(name)) throw new Error(`the name of a server must be a host name, received "${name}"`);
       if (this.#machines.has(name)) throw new Error(`server name ${name} is already used (uniqueness_error)`);
       const uploaded = wishes.image?.endsWith('.qcow2') ? [wishes.image as Image] : [];
@@ -61,23 +61,23 @@ export class Hypervisor {
 
   /** Takes a name, or Terraform's id. Nothing happens when the machine is gone. */
   destroy(key: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       for (const [name, machine] of this.#machines) if (key === name || key === machine.id) await this.#remove(name);
     });
   }
 
   destroyAll(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       for (const name of this.#machines.keys()) await this.#remove(name);
     });
   }
 
   cutPower(name: string): Promise<void> {
-    return this.#inTurn(() => this.machine(name).guest.cutPower());
+    return this.#serialized(() => this.machine(name).guest.cutPower());
   }
 
   powerOn(name: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const { guest } = this.machine(name);
       if (await guest.isRunning()) return;
       // It may have shut itself down.
@@ -121,7 +121,7 @@ export class Hypervisor {
     return address;
   }
 
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+  #serialized<T>(change: () => Promise<T>): Promise<T> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => undefined);
     return done;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type PlanTimeSettings, type PriorMember, planAtPlanTime } from '../../../src/cluster/index.js';
 import { engineCapabilities } from '../../../src/engine/index.js';
-import { hostsWarning, planInTurn } from '../../../src/provider/hosts-plan.js';
+import { hostsWarning, planRolling } from '../../../src/provider/hosts-plan.js';
 
 const SLOTS = ['a', 'b', 'c'];
 const before = (down = ''): PriorMember[] =>
@@ -47,7 +47,7 @@ describe('one after the other', () => {
       SLOTS.map((slot, index) => [slot, { address: slot, node_addresses: addresses[index]?.split(' ') ?? [] }]),
     );
     const members = Object.fromEntries(SLOTS.map((slot) => [slot, member(slot)]));
-    return planInTurn({ hosts, members, before: before(down), wanted: wanted() });
+    return planRolling({ hosts, members, before: before(down), wanted: wanted() });
   }
   const short = (steps: ReturnType<typeof stepsWith>) =>
     steps?.map(({ step, voters, tolerance }) => `${step} ${voters}/${tolerance}`).join(', ');

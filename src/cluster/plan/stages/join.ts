@@ -54,9 +54,9 @@ export const join: Stage = (ctx) => {
   const away = [...unreachable, ...silent];
   const together = isRollout(ctx) || ctx.founding;
   if (away.length > 0 && together) return awaitNodes(ctx, away);
-  const [first, ...rest] = inTurn(ctx, ready).map((id) => joinStep(ctx, id, leader));
+  const [first, ...rest] = joinBatch(ctx, ready).map((id) => joinStep(ctx, id, leader));
   if (first !== undefined) return { kind: 'steps', steps: [first, ...rest] };
-  if (pending.length > 0) return unsealOrHold(ctx, inTurn(ctx, pending));
+  if (pending.length > 0) return unsealOrHold(ctx, joinBatch(ctx, pending));
   if (joining.length > 0) return awaitNodes(ctx, joining);
   return null;
 };
@@ -65,7 +65,7 @@ export const join: Stage = (ctx) => {
  * Only one node at a time on engines with non-voters. When two are added to OpenBao's list of non-voters or taken off
  * it at the same time, one of them can get lost, and that joiner votes at once (measured with 2.5.5).
  */
-export function inTurn({ capabilities }: PlanContext, nodes: readonly string[]): readonly string[] {
+export function joinBatch({ capabilities }: PlanContext, nodes: readonly string[]): readonly string[] {
   return capabilities.nonVoters ? nodes.slice(0, 1) : nodes;
 }
 

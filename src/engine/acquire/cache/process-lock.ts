@@ -15,7 +15,7 @@ type Turn = z.infer<typeof turnFile>;
  * that holds the turn has ended, the turn is taken over. This only saves work: programs are published by renaming, so
  * two holders at once would do no harm.
  */
-export async function inTurn<T>(
+export async function withLock<T>(
   path: string,
   options: { readonly onProgress?: OnProgress | undefined; readonly signal?: AbortSignal | undefined },
   work: () => Promise<T>,
