@@ -33,7 +33,7 @@ export class LabStack extends TerraformStack {
   }
 }
 
-/** A lab keeps the engine and the seal that it was founded with, whatever the defaults are by then. */
+/** A lab keeps the engine and the seal that it was bootstrapped with, whatever the defaults are by then. */
 function deployedLab(id: string): { readonly engine: string; readonly seal: string } | undefined {
   const spec = `.quorate/${id}/cluster/spec`;
   if (!existsSync(spec)) return undefined;

@@ -17,7 +17,7 @@ const TARGETS = {
 } as const;
 
 /**
- * What people wait for at the command `quorate`: a lab of OpenBao with a static seal, founded and upgraded in each run.
+ * What people wait for at the command `quorate`: a lab of OpenBao with a static seal, bootstrapped and upgraded in each run.
  *
  * @param checkout other sources to measure
  */

@@ -26,7 +26,7 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
     }, timeout);
     afterAll(() => own.end(), timeout);
 
-    test('is founded by cdktf deploy, and a second deploy has nothing to do', async () => {
+    test('is bootstrapped by cdktf deploy, and a second deploy has nothing to do', async () => {
       await own.lab.cdktfDeploy();
       if (kind === 'nspawn') expect((await own.lab.status()).virtual_ip?.holders).toHaveLength(1);
       nodes = await own.whole();

@@ -68,12 +68,12 @@ export async function open(node: Node): Promise<void> {
     },
     { deadlineMs: FIRST_LOG_DEADLINE_MS },
   );
-  const founds = health === ACTIVE;
-  if (!founds) await delay(AFTER_FIRST_LOG_MS);
+  const isFirstNode = health === ACTIVE;
+  if (!isFirstNode) await delay(AFTER_FIRST_LOG_MS);
   node.memory.update({ listener: 'public' });
   writeConfiguration(node);
   // A leader whose listener is still closed was initialized a moment ago: no other node is there to take leadership.
-  await (founds ? node.supervisor.restartAtOnce() : node.supervisor.restart());
+  await (isFirstNode ? node.supervisor.restartAtOnce() : node.supervisor.restart());
   await awaitAnswer(node);
 }
 

@@ -43,7 +43,7 @@ export interface Timing {
   /** How long a joiner must be in sync without a break before it is trusted (law 5). */
   readonly stabilization: number;
   /** The same during the first deploy, when there is no data to catch up with and no client. */
-  readonly foundingStabilization: number;
+  readonly bootstrapStabilization: number;
   /** How long a new node may stay untrusted without catching up. The time to load the data is added to it. */
   readonly gate: number;
   /** Limit for any other wait: for a leader, a restart, a vote. After it the plan is held with the last state seen. */
@@ -75,7 +75,7 @@ export const STEP_DOWN_SLEEP = 10_000;
 export function timingFor(autopilotInterval: number, changes: Partial<Timing> = {}): Timing {
   return {
     stabilization: 1_000,
-    foundingStabilization: 200,
+    bootstrapStabilization: 200,
     gate: 120_000,
     patience: 60_000,
     silence: 30_000,

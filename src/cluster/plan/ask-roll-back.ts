@@ -30,9 +30,9 @@ export function askRollback(
     return impossible(code, message, fix);
   }
   const ctx = planContextOf(desired, { ...observed, opState: calm(observed) }, capabilities, now);
-  const { established, founding } = ctx;
+  const { established, bootstrapping } = ctx;
   const nodes = desired.nodes.map(({ id }) => id).filter((id) => !established.includes(id));
-  if (founding || nodes.length === 0) {
+  if (bootstrapping || nodes.length === 0) {
     return impossible(
       'QRT-NO-WAY-BACK',
       `No rollout is in progress: the ${established.length} nodes of ${environment} are the ones of the last deploy.`,

@@ -33,7 +33,7 @@ export interface PlanContext {
   /** The nodes that a rollback would return to. */
   readonly established: readonly string[];
   /** True during the cluster's first deploy, when no client uses it yet. */
-  readonly founding: boolean;
+  readonly bootstrapping: boolean;
   /** Empty while the membership cannot be read. */
   readonly servers: readonly RaftServer[];
   readonly voters: readonly string[];
@@ -64,8 +64,8 @@ export function planContextOf(
   const members = new Set(servers.map((server) => server.id));
   const live = new Set(observed.nodes.filter((node) => members.has(node.id) && isLive(node, observed)).map(idOf));
   const asked = desired.nodes.map(idOf);
-  const founding = opState.established === null && servers.every((server) => asked.includes(server.id));
-  const established = opState.established ?? (founding ? [] : presumablyEstablished(observed, servers, asked));
+  const bootstrapping = opState.established === null && servers.every((server) => asked.includes(server.id));
+  const established = opState.established ?? (bootstrapping ? [] : presumablyEstablished(observed, servers, asked));
   const back = wayBackOf(desired, observed, established);
   const ids = (back.kind === 'open' ? back.nodes : asked).filter((id) => !isStale(id));
   const voting = votingOf(ids, opState);
@@ -84,7 +84,7 @@ export function planContextOf(
     returned: current.nodes.filter(({ id, report }) => isStale(id) && report !== null).map(idOf),
     newcomers: wanted.filter((id) => !established.includes(id)),
     established,
-    founding,
+    bootstrapping,
     servers,
     voters: servers.filter((server) => server.voter).map(idOf),
     members,

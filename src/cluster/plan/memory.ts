@@ -77,8 +77,8 @@ export function countActive(observed: Observed): number {
 
 /** Notes a decision before its steps run: since when the plan waits for the same thing, and which nodes converged. */
 export function noteDecision(ctx: PlanContext, decision: Decision): OperationState {
-  const { wanted, now, founding, observed } = ctx;
-  const known = founding || observed.cluster?.membership == null ? ctx.opState.established : oldSet(ctx);
+  const { wanted, now, bootstrapping, observed } = ctx;
+  const known = bootstrapping || observed.cluster?.membership == null ? ctx.opState.established : oldSet(ctx);
   const opState = { ...ctx.opState, established: known };
   if (decision.kind === 'nothing') {
     const peakVoters = Math.max(opState.peakVoters, ctx.voting.length);

@@ -82,12 +82,12 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
       return { steps: [joinRemaining], conclude };
     }
     await assertWaits(context);
-    const [founder = ''] = (await readPlanContext(context)).wanted;
-    const isThere = (await throwawayOn(context, founder)) === null && (await hasData(context, founder));
+    const [firstNode = ''] = (await readPlanContext(context)).wanted;
+    const isThere = (await throwawayOn(context, firstNode)) === null && (await hasData(context, firstNode));
     if (isThere) await assertSameFile(context, file);
     const archived = await archivedKeysOf(context.access, file);
     const shares = archived && (await labSharesOf(context.access, archived));
-    const adoption: Adoption = { file, founder, archived, given: { shares: shares ?? [] } };
+    const adoption: Adoption = { file, firstNode, archived, given: { shares: shares ?? [] } };
     const steps = [
       ...(await askSteps(context, adoption, ask)),
       ...(isThere ? [] : restoreSteps(adoption, context.spec)),
@@ -102,7 +102,7 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
 interface Adoption {
   readonly file: SnapshotFile;
   /** The node that gets the snapshot. */
-  readonly founder: string;
+  readonly firstNode: string;
   /** The keys that the store archived when the snapshot's cluster was destroyed. */
   readonly archived: EntryIn<'confirmed'> | null;
   given: GivenShares;
@@ -134,7 +134,7 @@ async function askSteps({ access, spec }: JobContext, adoption: Adoption, ask: A
 }
 
 function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
-  const { file, founder } = adoption;
+  const { file, firstNode } = adoption;
   return [
     {
       step: { type: 'take-in-snapshot', file: basename(file.path), environment: spec.environment },
@@ -142,17 +142,17 @@ function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
       run: async (ctx) => void (await copyOf(ctx, adoption)),
     },
     {
-      step: { type: 'restore-into', snapshot: null, node: founder },
+      step: { type: 'restore-into', snapshot: null, node: firstNode },
       reason: 'one empty node gets it; the original cluster is neither contacted nor changed',
       run: async (ctx) => {
-        await discardLeftover(ctx, founder);
+        await discardLeftover(ctx, firstNode);
         if (file.peers) {
           const master = adoption.given.master ?? (await masterKey(ctx.access.working, file.peers.fingerprint));
           await resumePeerSeal(ctx, master, file.peers);
         }
-        await restoreAlone(ctx, founder, await copyOf(ctx, adoption), [], null).catch(async (error: unknown) => {
+        await restoreAlone(ctx, firstNode, await copyOf(ctx, adoption), [], null).catch(async (error: unknown) => {
           if (!hasCode(error, 'QRT-SNAPSHOT-OTHER-SEAL')) throw error;
-          await discardLeftover(ctx, founder);
+          await discardLeftover(ctx, firstNode);
           throw otherKey(spec, error);
         });
       },
@@ -167,7 +167,7 @@ async function discardLeftover(ctx: RunContext, node: string): Promise<void> {
 }
 
 function openStep(adoption: Adoption): JobStep {
-  const { file, founder, archived } = adoption;
+  const { file, firstNode, archived } = adoption;
   const { threshold, shares: all, type } = file.seal;
   const unseals = type === 'shamir';
   return {
@@ -177,19 +177,19 @@ function openStep(adoption: Adoption): JobStep {
       const { shares } = adoption.given;
       for (let left = RESTORES; ; left -= 1) {
         try {
-          if (!unseals) await opensItself(ctx, founder);
-          await takeOver(ctx, founder, shares, 'adopt');
+          if (!unseals) await opensItself(ctx, firstNode);
+          await takeOver(ctx, firstNode, shares, 'adopt');
           break;
         } catch (error) {
           if (hasCode(error, 'QRT-WRONG-SHARE', 'QRT-SHARE-NEEDED')) throw await rejected(ctx, adoption, error);
-          if (left === 0 || !(await takesItselfForRemoved(ctx, founder))) throw error;
+          if (left === 0 || !(await takesItselfForRemoved(ctx, firstNode))) throw error;
         }
-        ctx.progress(`the original cluster rejected ${founder}; wiping it and trying again`);
-        await (await ctx.access.platform.agent(founder)).wipe();
-        await restoreAlone(ctx, founder, await copyOf(ctx, adoption), [], null);
+        ctx.progress(`the original cluster rejected ${firstNode}; wiping it and trying again`);
+        await (await ctx.access.platform.agent(firstNode)).wipe();
+        await restoreAlone(ctx, firstNode, await copyOf(ctx, adoption), [], null);
       }
       const messages = await messagesOf(ctx, shares);
-      await keepKeys(ctx, founder, { ...file.seal, generation: file.shares, messages, archived });
+      await keepKeys(ctx, firstNode, { ...file.seal, generation: file.shares, messages, archived });
     },
   };
 }
@@ -197,11 +197,11 @@ function openStep(adoption: Adoption): JobStep {
 /** Undoes this run's restore, so that the next run may bring other shares or another snapshot. */
 async function rejected(
   { access }: RunContext,
-  { file, founder, copy }: Adoption,
+  { file, firstNode, copy }: Adoption,
   cause: unknown,
 ): Promise<QuorateError> {
   if (copy) {
-    await (await access.platform.agent(founder)).wipe();
+    await (await access.platform.agent(firstNode)).wipe();
     await access.snapshots.remove(copy.id);
   }
   const kind = file.seal.type === 'shamir' ? 'unseal' : 'recovery';

@@ -69,7 +69,7 @@ export function storeProblem(
  * Whether the store says that a cluster exists or is being initialized. Then its keys are in the store already, and
  * refusing the deploy would not protect them.
  */
-async function isFounded({ store }: Pick<Environment, 'store'>): Promise<boolean> {
+async function isBootstrapped({ store }: Pick<Environment, 'store'>): Promise<boolean> {
   const spec = await readSpec(store);
   if (!spec) return false;
   try {
@@ -96,7 +96,7 @@ export async function checkStoreIsDurable(
 ): Promise<QuorateError | null> {
   if (!elsewhere && !(await isRemote(environment))) return null;
   const problem = storeProblem(environment, surroundings);
-  if (problem && !known && !(await isFounded(environment))) throw problem;
+  if (problem && !known && !(await isBootstrapped(environment))) throw problem;
   return problem;
 }
 

@@ -74,8 +74,8 @@ export function failoverJob(
       assertOpens(origin.leader === null ? known : { ...known, seal: present }, spec, origin);
     }
     const before = await readPlanContext(context);
-    const [founder = ''] = before.wanted;
-    const isThere = isAdopted && (await hasArrived(context, before, founder));
+    const [firstNode = ''] = before.wanted;
+    const isThere = isAdopted && (await hasArrived(context, before, firstNode));
     const loss: Loss = { snapshot: known, until: Date.now() };
     const began = performance.now();
     const steps: JobStep[] = [];
@@ -86,7 +86,7 @@ export function failoverJob(
         run: async (ctx) => assertOpens(await lastSnapshot(origin, ctx), spec, origin),
       });
     }
-    if (!isThere) steps.push(...moveSteps(origin, to, founder, loss));
+    if (!isThere) steps.push(...moveSteps(origin, to, firstNode, loss));
     steps.push(
       {
         step: { type: 'give-operators-logins', environment: to.name },
@@ -94,7 +94,7 @@ export function failoverJob(
         run: async (ctx) => {
           await noteMoved(origin, to, ctx);
           if ((await readPlanContext(ctx)).observed.cluster?.membership != null) return;
-          await takeOver(ctx, founder, await availableShares(ctx.access, share), 'failover');
+          await takeOver(ctx, firstNode, await availableShares(ctx.access, share), 'failover');
         },
       },
       joinRemaining,
@@ -124,8 +124,8 @@ interface Loss {
   until: number;
 }
 
-/** Stops the old cluster and restores its newest snapshot into the founder. The steps record in `loss` what they find. */
-function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss): JobStep[] {
+/** Stops the old cluster and restores its newest snapshot into the first node. The steps record in `loss` what they find. */
+function moveSteps(origin: Origin, to: Environment, firstNode: string, loss: Loss): JobStep[] {
   return [
     {
       step: { type: 'stop-rest', environment: origin.environment.name },
@@ -147,24 +147,24 @@ function moveSteps(origin: Origin, to: Environment, founder: string, loss: Loss)
       },
     },
     {
-      step: { type: 'restore-into', snapshot: null, node: founder },
+      step: { type: 'restore-into', snapshot: null, node: firstNode },
       reason: 'only one node gets the snapshot: several restored nodes would each treat the others as removed',
       run: (ctx) => restoreInto(ctx, origin, loss.snapshot),
     },
   ];
 }
 
-/** Whether the founder already holds the restored cluster, and not a throwaway one that a restore is to replace. */
-async function hasArrived(context: JobContext, { observed }: PlanContext, founder: string): Promise<boolean> {
-  const { report } = observed.nodes.find(({ id }) => id === founder) ?? { report: null };
-  return report?.hasData === true && (await throwawayOn(context, founder)) === null;
+/** Whether the first node already holds the restored cluster, and not a throwaway one that a restore is to replace. */
+async function hasArrived(context: JobContext, { observed }: PlanContext, firstNode: string): Promise<boolean> {
+  const { report } = observed.nodes.find(({ id }) => id === firstNode) ?? { report: null };
+  return report?.hasData === true && (await throwawayOn(context, firstNode)) === null;
 }
 
 async function restoreInto(ctx: RunContext, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
   const gone = await lostCluster(ctx, await readPlanContext(ctx), []);
   if (gone === null || manifest === null) throw new Error('waiting machines are empty and have keys by now');
   for (const [node, operation] of gone.leftovers) await discardThrowaway(ctx, node, operation);
-  await restoreAlone(ctx, gone.founder, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));
+  await restoreAlone(ctx, gone.firstNode, manifest, recordedWith({ manifest, former: formerShares(keys, manifest) }));
 }
 
 async function lastSnapshot(

@@ -14,7 +14,7 @@ import { throwawayOn } from './throwaway.js';
 export interface LostCluster {
   readonly clusterId: string;
   /** The empty node that gets the snapshot. */
-  readonly founder: string;
+  readonly firstNode: string;
   /** Throwaway clusters of an unfinished restore, which nobody needs: the operation that made each, by node. */
   readonly leftovers: ReadonlyMap<string, string>;
   /** Machines that the operator declared lost. None of them may ever be started again with its data. */
@@ -40,8 +40,8 @@ export async function lostCluster(
   if (observed.cluster !== null && leftovers.size === 0) return null;
   assertNothingLeft(planContext, leftovers, declaredLost);
   assertNewMachines(planContext);
-  const [founder = ''] = wanted;
-  return { clusterId: custody.clusterId, founder, leftovers, lost: declaredLost };
+  const [firstNode = ''] = wanted;
+  return { clusterId: custody.clusterId, firstNode, leftovers, lost: declaredLost };
 }
 
 async function leftoversOn(context: JobContext, wanted: readonly string[]): Promise<ReadonlyMap<string, string>> {

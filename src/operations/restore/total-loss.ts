@@ -31,16 +31,16 @@ import { discardThrowaway, initializeThrowaway, type Throwaway } from './throwaw
  */
 export async function restoreAlone(
   ctx: StepContext,
-  founder: string,
+  firstNode: string,
   manifest: SnapshotManifest,
   record: readonly CustodyEvent[],
   clusterId: string | null = manifest.cluster_id,
 ): Promise<void> {
   await ensureLocal(ctx.access, manifest);
-  const throwaway = await restoreIntoEmpty(ctx, founder, manifest, clusterId);
+  const throwaway = await restoreIntoEmpty(ctx, firstNode, manifest, clusterId);
   for (const event of record) await ctx.access.sealed.apply(event);
   await ctx.access.snapshots.beginAnew();
-  const agent = await ctx.access.platform.agent(founder);
+  const agent = await ctx.access.platform.agent(firstNode);
   await agent.restart();
   await agent.forgetInitialization(throwaway.operation);
   await forgetLostNodes(ctx);
@@ -54,7 +54,7 @@ export async function restoreAlone(
 export async function totalLossJob(
   context: JobContext,
   planContext: PlanContext,
-  { clusterId, founder, leftovers, lost: given }: LostCluster,
+  { clusterId, firstNode, leftovers, lost: given }: LostCluster,
   id: string,
 ): Promise<Job<Restored>> {
   const fitting = await chooseSnapshot(context, planContext, id, clusterId);
@@ -69,12 +69,12 @@ export async function totalLossJob(
       run: async (ctx: Parameters<JobStep['run']>[0]) => await discardThrowaway(ctx, node, operation),
     })),
     {
-      step: { type: 'restore-into', snapshot: manifest.id, node: founder },
+      step: { type: 'restore-into', snapshot: manifest.id, node: firstNode },
       reason: `every node is empty and cluster ${clusterId} is only in its snapshots; ${lost.text}${needs}`,
       run: async (ctx) => {
         began = performance.now();
         await forgetLostNodes(ctx, given);
-        await restoreAlone(ctx, founder, manifest, recordedWith(fitting));
+        await restoreAlone(ctx, firstNode, manifest, recordedWith(fitting));
       },
     },
     joinRemaining,

@@ -33,17 +33,18 @@ export function totalLoss({ lab, access, admin }: SharedLab): void {
   });
 
   test('a restore that is killed midway loses nothing: the next one starts again', async () => {
-    const founder = (await access.environment.driver.list(lab.environment)).find(({ slot }) => slot === 'a')?.id ?? '';
+    const firstNode =
+      (await access.environment.driver.list(lab.environment)).find(({ slot }) => slot === 'a')?.id ?? '';
     const program = path.join(lab.dir, 'bin/quorate.mjs');
     const killed = lab.start(process.execPath, [program, 'restore', lab.environment, '--snapshot', snapshot]);
     await until('the node was initialized for it', async () => {
-      const { state } = await (await access.environment.agent(founder)).initialization();
+      const { state } = await (await access.environment.agent(firstNode)).initialization();
       return state === 'replied' || { not: state };
     });
     process.kill(-killed.pid, 'SIGKILL');
     await killed.ended;
     const plan = await lab.quorate(['restore', lab.environment, '--snapshot', snapshot, '--plan']);
-    expect(plan.text).toContain(`discard what an earlier attempt left on ${founder}`);
+    expect(plan.text).toContain(`discard what an earlier attempt left on ${firstNode}`);
   });
 
   test('the newest snapshot is restored into one new machine, and the others join it', async () => {

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../../src/engine/index.js';
-import { enrolled } from '../../support/agent/founded.js';
+import { enrolled } from '../../support/agent/bootstrapped.js';
 import { Authority } from '../../support/engine/authority.js';
 import { RunningEngine } from '../../support/engine/running-engine.js';
 import { HAS_VAULT, testEngine } from '../../support/engine/test-engine.js';

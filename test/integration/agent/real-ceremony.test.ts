@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ceremonyEngine } from '../../../src/cluster/index.js';
-import { type Founded, founded } from '../../support/agent/founded.js';
+import { type Bootstrapped, bootstrapped } from '../../support/agent/bootstrapped.js';
 import { hasVault, testEngine } from '../../support/engine/test-engine.js';
 
 const RELEASES = [
@@ -12,9 +12,9 @@ const REFUSED = { name: 'EngineError' };
 const present = RELEASES.filter(({ name, version }) => name === 'openbao' || hasVault(version));
 
 describe.each(present)('ceremonies of a real $name $version', (release) => {
-  let cluster: Founded;
+  let cluster: Bootstrapped;
   beforeAll(async () => {
-    cluster = await founded(await testEngine(release.version, release.name), release);
+    cluster = await bootstrapped(await testEngine(release.version, release.name), release);
   }, 300_000);
   afterAll(() => cluster?.stop(), 30_000);
 

@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { uploadSnapshot } from '../../../src/engine/index.js';
-import { type Founded, founded } from '../../support/agent/founded.js';
+import { type Bootstrapped, bootstrapped } from '../../support/agent/bootstrapped.js';
 import { HAS_VAULT, testEngine } from '../../support/engine/test-engine.js';
 import { EVERYTHING } from '../../support/everything.js';
 import { until } from '../../support/until.js';
@@ -15,7 +15,7 @@ import { until } from '../../support/until.js';
 const PIECES = 100;
 
 /** Uploads an archive in the same way as a restore, over a connection that takes this long for it. */
-async function uploadOver(seconds: number, archive: Buffer, { root }: Founded): Promise<void> {
+async function uploadOver(seconds: number, archive: Buffer, { root }: Bootstrapped): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), 'slow-upload-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const pipe = join(dir, 'archive');
@@ -41,13 +41,13 @@ async function uploadOver(seconds: number, archive: Buffer, { root }: Founded): 
   }
 }
 
-const value = async ({ root }: Founded) => (await root.read('cubbyhole/canary'))?.['value'];
+const value = async ({ root }: Bootstrapped) => (await root.read('cubbyhole/canary'))?.['value'];
 
 test.runIf(HAS_VAULT)(
   'an upload that is too slow for the engine fails with an error that says so, and changes nothing',
   async () => {
     const short = (template: string) => template.replace('http_read_timeout = "30m"', 'http_read_timeout = "2s"');
-    const cluster = await founded(await testEngine(), { name: 'vault', version: '1.21.4' }, short);
+    const cluster = await bootstrapped(await testEngine(), { name: 'vault', version: '1.21.4' }, short);
     try {
       await cluster.root.write('cubbyhole/canary', { value: 'before' });
       const archive = await buffer(await cluster.root.raft.snapshot());
@@ -68,7 +68,7 @@ test.runIf(EVERYTHING).each([
 ] as const)(
   'a snapshot that takes 95 s to arrive is restored by %s %s',
   async (name, version) => {
-    const cluster = await founded(await testEngine(version, name), { name, version });
+    const cluster = await bootstrapped(await testEngine(version, name), { name, version });
     try {
       await cluster.root.write('cubbyhole/canary', { value: 'before' });
       const archive = await buffer(await cluster.root.raft.snapshot());
@@ -88,7 +88,7 @@ test.runIf(EVERYTHING).each([
 test.runIf(EVERYTHING)(
   'a slow upload does not keep an engine from stepping down',
   async () => {
-    const cluster = await founded(await testEngine(), { name: 'vault', version: '1.21.4' });
+    const cluster = await bootstrapped(await testEngine(), { name: 'vault', version: '1.21.4' });
     try {
       await cluster.root.write('cubbyhole/canary', { value: 'there' });
       const archive = await buffer(await cluster.root.raft.snapshot());

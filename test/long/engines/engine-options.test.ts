@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Founded, founded } from '../../support/agent/founded.js';
+import { type Bootstrapped, bootstrapped } from '../../support/agent/bootstrapped.js';
 import { asTransitServer } from '../../support/agent/transit-server.js';
 import { testEngine } from '../../support/engine/test-engine.js';
 import { CountingClient } from '../../support/labs/counting-client.js';
@@ -26,7 +26,7 @@ describe.each(['openbao@2.7.2', 'vault@1.21.4'])(
   (engine) => {
     let lab: Lab;
     /** The user's own server, whose transit key seals the lab. */
-    let existing: Founded;
+    let existing: Bootstrapped;
     let token: string;
     let access: LabAccess;
     const having = (options: object) => ({ OPTIONS: JSON.stringify(options) });
@@ -48,7 +48,7 @@ describe.each(['openbao@2.7.2', 'vault@1.21.4'])(
       ids.map((id) => readFileSync(path.join(access.machine(id), file), 'utf8'));
 
     beforeAll(async () => {
-      existing = await founded(await testEngine('2.7.2', 'openbao'), { name: 'openbao', version: '2.7.2' });
+      existing = await bootstrapped(await testEngine('2.7.2', 'openbao'), { name: 'openbao', version: '2.7.2' });
       const transit = await asTransitServer(existing);
       token = transit.token;
       const props = {

@@ -113,11 +113,11 @@ describe('a move to OpenBao that is rolled back before OpenBao leads', () => {
     await (await access.admin(await access.balancer())).mounts.enable('old', { type: 'kv' });
     await (await access.admin(await access.balancer())).write('old/one', { value: 'first' });
     const before = await lab.status();
-    const founding = new Evidence(lab).journal().length;
+    const bootstrapping = new Evidence(lab).journal().length;
     const reached = (seen: Evidence) =>
       seen
         .journal()
-        .slice(founding)
+        .slice(bootstrapping)
         .some((line) => line.startsWith('started prove'));
     await breakOff(lab, { name: 'a new node is proven', reached }, 'SIGKILL', {
       variables: { QUORATE_LAB_ENGINE: OPENBAO },

@@ -79,9 +79,9 @@ describe.each(ENGINES)('a cluster of %s that another environment takes over', (e
     const program = path.join(lab.dir, 'bin/quorate.mjs');
     const args = ['failover', lab.environment, '--to', other, '--yes'];
     const killed = lab.start(process.execPath, [program, ...args]);
-    const founder = (await there.environment.driver.list(other)).find(({ slot }) => slot === 'a')?.id ?? '';
+    const firstNode = (await there.environment.driver.list(other)).find(({ slot }) => slot === 'a')?.id ?? '';
     const initialized = async () => {
-      const { state } = await (await there.environment.agent(founder)).initialization();
+      const { state } = await (await there.environment.agent(firstNode)).initialization();
       return state === 'replied' || { not: state };
     };
     await until('a node of the standby takes the snapshot', initialized, 60_000);

@@ -140,7 +140,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       for (const server of [one, two, three]) expect(await footprintOf(rig, server)).toBe(footprints.get(server));
     });
 
-    test('three nodes are founded, and a second deploy has nothing to do, in whatever order the hosts are', async () => {
+    test('three nodes are bootstrapped, and a second deploy has nothing to do, in whatever order the hosts are', async () => {
       await deploy([one, two, three], ENGINE.older);
       declare([three, one, two], ENGINE.older);
       expect(JSON.parse((await quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');

@@ -152,7 +152,7 @@ describe("the module for another provider's servers", () => {
   });
 
   test.runIf(HAS_RIG)(
-    'founds a cluster on all three systems, replaces its servers, and destroys it',
+    'bootstraps a cluster on all three systems, replaces its servers, and destroys it',
     { timeout: 1_800_000 },
     async () => {
       for (const image of WITH_CLOUD_INIT) await stockRoot(image);

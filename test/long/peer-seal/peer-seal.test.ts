@@ -82,7 +82,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     await lab.remove();
   });
 
-  test('is split for its holders before the cluster is founded, and needs no other machine', async () => {
+  test('is split for its holders before the cluster is bootstrapped, and needs no other machine', async () => {
     expect(printed[0]).toMatch(/the key of the seal is split into 5 shares[\s\S]*initialize a-/);
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, seal: { type: 'peers' } });
     expect(await (await access.environment.platformClient()).machines()).toHaveLength(3);

@@ -202,7 +202,7 @@ describe.runIf(HAS_QEMU)("an image baked on Debian's system for EC2", { timeout:
     progress('its agent answers');
   }
 
-  /** Founds a cluster of this one node. Returns a client with the root token. */
+  /** Bootstraps a cluster of this one node. Returns a client with the root token. */
   async function found(): Promise<EngineClient> {
     const { address } = node;
     const working = new WorkingStore(new MemoryStore());

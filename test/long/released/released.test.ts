@@ -44,7 +44,7 @@ const notesOf = async (lab: Lab) => JSON.parse((await lab.quorate(['status', lab
 describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the release $commit created', (release) => {
   let lab: Lab;
   let access: LabAccess;
-  let founded: StatusReport;
+  let bootstrapped: StatusReport;
   let snapshot: string;
 
   const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
@@ -62,7 +62,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
       checkout: await releasedCheckout(release.commit),
     });
     await lab.cdktfDeploy();
-    founded = await lab.status();
+    bootstrapped = await lab.status();
     access = new LabAccess(lab);
     await access.prepareMount(await access.balancer());
     await (await secrets()).put('kept', { value: 'from the release' });
@@ -77,8 +77,8 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
 
   test('is healthy according to this version, with the same nodes', async () => {
     const status = await lab.status();
-    expect(status).toMatchObject({ healthy: true, voters: 3, cluster_id: founded.cluster_id, problems: [] });
-    expect(status.nodes.map(({ id }) => id)).toEqual(founded.nodes.map(({ id }) => id));
+    expect(status).toMatchObject({ healthy: true, voters: 3, cluster_id: bootstrapped.cluster_id, problems: [] });
+    expect(status.nodes.map(({ id }) => id)).toEqual(bootstrapped.nodes.map(({ id }) => id));
     const { exitCode, text } = await lab.quorate(['status', lab.environment]);
     expect(exitCode, text).toBe(0);
     expect(text).toContain('An earlier version of Quorate deployed this cluster.');
@@ -104,7 +104,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     const { voters, nodes } = await lab.status();
     expect(voters).toBe(3);
     const voting = nodes.filter(({ voter }) => voter).map(({ id }) => id);
-    expect(voting.toSorted()).toEqual(founded.nodes.map(({ id }) => id).toSorted());
+    expect(voting.toSorted()).toEqual(bootstrapped.nodes.map(({ id }) => id).toSorted());
   });
 
   test('gets machines of this version by a deploy, without losing a write', async () => {
@@ -113,7 +113,12 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     expectDestroyedLast(rollout);
     // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
     expectKept(release.engine === 'openbao' ? { ...rollout, old: [] } : rollout);
-    expect(rollout.after).toMatchObject({ problems: [], healthy: true, voters: 3, cluster_id: founded.cluster_id });
+    expect(rollout.after).toMatchObject({
+      problems: [],
+      healthy: true,
+      voters: 3,
+      cluster_id: bootstrapped.cluster_id,
+    });
     expect(await notesOf(lab)).toEqual([]);
   });
 

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { availableShares } from '../../../src/cluster/index.js';
-import { type Founded, founded } from '../../support/agent/founded.js';
+import { type Bootstrapped, bootstrapped } from '../../support/agent/bootstrapped.js';
 import { asTransitServer } from '../../support/agent/transit-server.js';
 import { testEngine } from '../../support/engine/test-engine.js';
 import { Lab } from '../../support/labs/lab.js';
@@ -14,7 +14,7 @@ const SECRET = { value: 'from the beginning' };
 const WAITING = { STANDBY_OF: 'outside' };
 
 describe.each(['static', 'transit'])('a snapshot of a %s seal, with its key', (type) => {
-  let server: Founded | undefined;
+  let server: Bootstrapped | undefined;
   let origin: Lab;
   let other: Lab;
   let token: string;
@@ -39,7 +39,7 @@ describe.each(['static', 'transit'])('a snapshot of a %s seal, with its key', (t
   beforeAll(async () => {
     let seal = 'Seal.static()';
     if (type === 'transit') {
-      server = await founded(await testEngine('2.7.2', 'openbao'), { name: 'openbao', version: '2.7.2' });
+      server = await bootstrapped(await testEngine('2.7.2', 'openbao'), { name: 'openbao', version: '2.7.2' });
       const transit = await asTransitServer(server);
       token = transit.token;
       seal = `Seal.transit(${JSON.stringify(transit.server)})`;

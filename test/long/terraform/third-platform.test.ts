@@ -34,7 +34,7 @@ platformContract('in memory', async () => {
   };
 });
 
-test('a platform that no source file knows founds a cluster and upgrades it', async () => {
+test('a platform that no source file knows bootstraps a cluster and upgrades it', async () => {
   const { platform, project, site, create, destroy } = await inMemory();
   const environment = openEnvironment(project, 'test', [platform]);
   await environment.moveSite(site);

@@ -1,7 +1,7 @@
-import type { Founded } from './founded.js';
+import type { Bootstrapped } from './bootstrapped.js';
 
 /** Prepares a cluster as the transit server of another, as the guide says. @returns what that one needs */
-export async function asTransitServer({ root, machine }: Founded) {
+export async function asTransitServer({ root, machine }: Bootstrapped) {
   await root.mounts.enable('unseal', { type: 'transit' });
   await root.write('unseal/keys/prod', {});
   const rules = ['encrypt', 'decrypt'].map((use) => `path "unseal/${use}/prod" { capabilities = ["update"] }`);

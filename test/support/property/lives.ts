@@ -1,7 +1,7 @@
 import type { Fault } from './sim/faults.js';
 import type { Scenario } from './sim/scenario.js';
 
-/** Three nodes of Vault that are founded and not changed, while nothing goes wrong. */
+/** Three nodes of Vault that are bootstrapped and not changed, while nothing goes wrong. */
 export const CALM: Scenario = {
   engine: 'vault',
   seal: 'transit',

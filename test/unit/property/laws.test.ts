@@ -58,7 +58,7 @@ describe('the laws of the planner', () => {
   const lives = engines.flatMap((engine) => (['transit', 'shamir'] as const).map((seal) => [engine, seal] as const));
 
   test.each(lives)(
-    'hold when the operator is killed at any point of founding, upgrading and scaling %s with %s',
+    'hold when the operator is killed at any point of bootstrapping, upgrading and scaling %s with %s',
     (engine, seal) => {
       const life: Scenario = {
         ...CALM,

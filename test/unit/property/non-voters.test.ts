@@ -37,7 +37,7 @@ describe('with non-voters, the laws of the planner', () => {
     LONG,
   );
 
-  test('hold when the operator is killed at any point of founding, failing over and moving back', () => {
+  test('hold when the operator is killed at any point of bootstrapping, failing over and moving back', () => {
     const { pauses } = play(THERE_AND_BACK);
     expect(pauses).toBeGreaterThan(100);
     for (let at = 1; at <= pauses; at += EVERYTHING ? 1 : 7) {

@@ -14,12 +14,12 @@ const LONGEST_HOLD = 3600;
  * rollout waits until a new leader has been the leader for a while; repair and scaling use the hold that is possible.
  */
 export const holdJoiners: Stage = (ctx) => {
-  const { capabilities, founding, observed, opState, now, desired, wanted, members } = ctx;
+  const { capabilities, bootstrapping, observed, opState, now, desired, wanted, members } = ctx;
   const joining = wanted.some((id) => !members.has(id) && isReadyToJoin(ctx, id));
   const { cluster } = observed;
   const membership = cluster?.membership ?? null;
   if (!joining || cluster === null || membership === null) return null;
-  if (capabilities.nonVoters || founding) {
+  if (capabilities.nonVoters || bootstrapping) {
     const { cleanupDeadServers, serverStabilizationTime } = membership.autopilot;
     if (!cleanupDeadServers && serverStabilizationTime <= 1) return null;
     return step('join', { type: 'release' }, 'autopilot must not remove servers or delay promotions while nodes join');
@@ -52,11 +52,12 @@ export const holdJoiners: Stage = (ctx) => {
 
 /** Lengthens the hold before it runs out while joiners are still untrusted, now that the leader has been the leader for longer. */
 export const renewHold: Stage = (ctx) => {
-  const { capabilities, founding, observed, opState, now, wanted, members, voters } = ctx;
+  const { capabilities, bootstrapping, observed, opState, now, wanted, members, voters } = ctx;
   const { cluster } = observed;
   const autopilot = cluster?.membership?.autopilot;
   const { hold } = opState;
-  if (capabilities.nonVoters || founding || cluster === null || autopilot === undefined || hold === null) return null;
+  if (capabilities.nonVoters || bootstrapping || cluster === null || autopilot === undefined || hold === null)
+    return null;
   const age = now - cluster.activeSince;
   if (hold.leader !== cluster.active || !isHolding(hold, autopilot, age)) return null;
   const open = isHookOpen(ctx);

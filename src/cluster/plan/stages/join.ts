@@ -9,7 +9,7 @@ export function joinStep(ctx: PlanContext, node: string, leader: string): DraftS
   const { nonVoters } = ctx.capabilities;
   const how = nonVoters
     ? 'as a non-voter'
-    : ctx.founding
+    : ctx.bootstrapping
       ? 'as the cluster is initialized'
       : 'held back by the stabilization time';
   return {
@@ -52,7 +52,7 @@ export const join: Stage = (ctx) => {
   if (leader === null) return null;
   const { ready, pending, joining, unreachable, silent } = sort(ctx);
   const away = [...unreachable, ...silent];
-  const together = isRollout(ctx) || ctx.founding;
+  const together = isRollout(ctx) || ctx.bootstrapping;
   if (away.length > 0 && together) return awaitNodes(ctx, away);
   const [first, ...rest] = joinBatch(ctx, ready).map((id) => joinStep(ctx, id, leader));
   if (first !== undefined) return { kind: 'steps', steps: [first, ...rest] };

@@ -108,7 +108,7 @@ function startNext(ctx: PlanContext, behind: readonly string[], why: string): De
   const isCurrent = configuration === 'current' && desired.nodes.some(({ id }) => id === node);
   if (isCurrent && from !== desired.seal) return stays(ctx, node, from);
   // No client uses the cluster yet while it is being initialized.
-  if (!ctx.founding && !mayRestart(ctx, node)) return awaitOthers(ctx, [node]);
+  if (!ctx.bootstrapping && !mayRestart(ctx, node)) return awaitOthers(ctx, [node]);
   const state = from === desired.seal ? `runs with ${from} since before the storage was moved` : `is sealed by ${from}`;
   return step('migrate-seal', { type: 'migrate-seal', node, from, to: desired.seal }, `${node} ${state}; ${why}`);
 }

@@ -34,8 +34,8 @@ export const judgeNewcomers: Stage = (ctx) => {
  * back to, and the node would count in the quorum and in elections (law 3).
  */
 function takeVoteBack(ctx: PlanContext): Decision | null {
-  const { newcomers, voters, leader, founding } = ctx;
-  if (founding || isRollout(ctx) || canGoBack(ctx)) return null;
+  const { newcomers, voters, leader, bootstrapping } = ctx;
+  if (bootstrapping || isRollout(ctx) || canGoBack(ctx)) return null;
   const unconfirmed = confirmRemovals(ctx);
   if (unconfirmed !== null) return unconfirmed;
   for (const node of newcomers.filter((id) => voters.includes(id) && id !== leader)) {
@@ -54,7 +54,7 @@ function takeVoteBack(ctx: PlanContext): Decision | null {
 /** Takes the new nodes out again if a rollback is possible; otherwise says what was found and how to continue (law 7). */
 export function turnDown(ctx: PlanContext, reason: string): Decision {
   const inside = ctx.newcomers.filter((id) => ctx.members.has(id));
-  if (ctx.founding || inside.length === 0) {
+  if (ctx.bootstrapping || inside.length === 0) {
     const wasRemoved = ctx.newcomers.some((id) => recordOf(ctx, id).removeAskedAt !== null);
     return failed(ctx, reason, wasRemoved ? 'It was removed again.' : 'No member was touched.');
   }

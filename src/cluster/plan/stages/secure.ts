@@ -28,12 +28,12 @@ export const secure: Stage = (ctx) => {
  * got its vote and won an election before it was opened. If there are clients, the other nodes get time to catch up.
  */
 function openLeader(ctx: PlanContext, node: string): Decision {
-  const { observed, founding } = ctx;
+  const { observed, bootstrapping } = ctx;
   const open = () => step('initialize', { type: 'open', node }, `${node} is initialized and may serve`);
   const behind = observed.nodes
     .filter((other) => other.report?.hasData !== false && !isProvenDead(other, observed) && !isInSync(other, observed))
     .map(({ id }) => id);
-  if (founding || !observed.secured || behind.length === 0) return open();
+  if (bootstrapping || !observed.secured || behind.length === 0) return open();
   const reason = `${node} is the leader, and restarts when the other nodes are in sync`;
   return waitFor(ctx, { phase: 'join', until: 'live', nodes: behind, reason, late: open });
 }

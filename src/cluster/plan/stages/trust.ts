@@ -22,8 +22,8 @@ export const buildTrust: Stage = (ctx) => {
 
 function isSteady(ctx: PlanContext, id: string): boolean {
   const { inSyncSince } = recordOf(ctx, id);
-  const { stabilization, foundingStabilization } = ctx.desired.timing;
-  const needed = ctx.founding ? foundingStabilization : stabilization;
+  const { stabilization, bootstrapStabilization } = ctx.desired.timing;
+  const needed = ctx.bootstrapping ? bootstrapStabilization : stabilization;
   return inSyncSince !== null && ctx.now - inSyncSince >= needed;
 }
 

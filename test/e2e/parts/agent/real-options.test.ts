@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { auditSocketSetting } from '../../../../src/cluster/settings/audit-sockets.js';
 import { additionsOf } from '../../../../src/engine/index.js';
 import type { EngineOptions } from '../../../../src/schema/index.js';
-import { type Founded, founded } from '../../../support/agent/founded.js';
+import { type Bootstrapped, bootstrapped } from '../../../support/agent/bootstrapped.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
@@ -44,7 +44,7 @@ async function collectors() {
 describe.each(RELEASES.filter(({ name, version }) => name === 'openbao' || hasVault(version)))(
   'the options of a real $name $version',
   (release) => {
-    let cluster: Founded;
+    let cluster: Bootstrapped;
     let servers: Awaited<ReturnType<typeof collectors>>;
     let options: EngineOptions;
     let host: string;
@@ -125,7 +125,7 @@ describe.each(RELEASES.filter(({ name, version }) => name === 'openbao' || hasVa
           'telemetry { metrics_prefix = "ours" }',
         ].join('\n'),
       };
-      cluster = await founded(await testEngine(release.version, release.name), release);
+      cluster = await bootstrapped(await testEngine(release.version, release.name), release);
       host = (await cluster.machine.agent.status()).identity.address;
       await deliver(options);
       await cluster.machine.agent.restart();

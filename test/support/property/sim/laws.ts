@@ -16,7 +16,7 @@ export interface Truth {
   readonly leader: string | null;
   readonly leaderSince: number;
   readonly hadThree: boolean;
-  readonly founding: boolean;
+  readonly bootstrapping: boolean;
   /** Members that are to stay or become voters. */
   readonly wanted: readonly string[];
 }
@@ -37,7 +37,7 @@ export function truth(world: World, desired: Desired): Truth {
     leader: world.raft?.leader ?? null,
     leaderSince: world.raft?.leaderSince ?? 0,
     hadThree: world.peakVoters >= 3,
-    founding: !world.secured || (established === null && members.every((id) => asked.includes(id))),
+    bootstrapping: !world.secured || (established === null && members.every((id) => asked.includes(id))),
     wanted:
       back && keptVoters.length >= (Math.max(world.peakVoters, askedVoters.length) >= 3 ? 3 : 1)
         ? keptVoters
@@ -187,7 +187,7 @@ function judgeMigration(world: World, observed: Truth, node: string, to: string)
 function judgeRestart(world: World, observed: Truth, node: string): void {
   const target = world.node(node);
   if (target.data !== null && target.shares === 0) world.violated('2', `${node} is restarted before its first log`);
-  if (observed.founding || !observed.live.includes(node) || observed.voters.length === 1) return;
+  if (observed.bootstrapping || !observed.live.includes(node) || observed.voters.length === 1) return;
   const unused = observed.voters.every((id) => !world.node(id).admitted);
   if (unused && observed.voters.length === 2) return;
   const others = observed.voters.filter((id) => id !== node);
@@ -239,7 +239,7 @@ function judgeJoin(
     return;
   }
   const replaced = observed.live.some((id) => !observed.wanted.includes(id));
-  if (observed.founding || !replaced) return;
+  if (observed.bootstrapping || !replaced) return;
   const hold = world.raft?.settings.serverStabilizationTime ?? 0;
   const age = (observed.at - observed.leaderSince) / 1_000;
   if (hold < 2 || hold > age) world.violated('4', `${step.node} joins unbraked: hold ${hold} s, leader's age ${age} s`);
@@ -282,7 +282,8 @@ function judgeRelease(world: World, observed: Truth): void {
   const held = [...(world.raft?.servers ?? [])].filter(([, { voter }]) => !voter).map(([id]) => id);
   const established = world.opState.established ?? [];
   const early = held.filter((id) => world.serves(id) && !world.node(id).proven && !established.includes(id));
-  if (!observed.founding && early.length > 0) world.violated('5', `${early.join()} is released before it is trusted`);
+  if (!observed.bootstrapping && early.length > 0)
+    world.violated('5', `${early.join()} is released before it is trusted`);
 }
 
 /** Whether leadership moves for a seal migration: then all members run the same version, and any of them may lead. */

@@ -62,7 +62,7 @@ const SEAL_HELD: readonly Outcome[] = ['QRT-RESTART-HELD', 'QRT-SEAL-ROLLOUT'];
 /** Outcomes that another try does not change. */
 const FINAL: readonly Outcome[] = ['QRT-GATE-FAILED', 'QRT-ROLLED-BACK', 'QRT-VERSION-PAIR', 'QRT-DOWNGRADE'];
 
-/** Founds a cluster and changes it while things go wrong. Then nothing goes wrong any more, and it has to converge. */
+/** Bootstraps a cluster and changes it while things go wrong. Then nothing goes wrong any more, and it has to converge. */
 export function play(scenario: Scenario, stages?: readonly Stage[], fenced = true): Verdict {
   const world = new World(scenario.engine, scenario.seal, scenario.seed);
   world.fenced = fenced;

@@ -14,7 +14,7 @@ export interface Stack {
   readonly size: number;
   /** @default none */
   readonly followers?: number | undefined;
-  /** @default the one that the cluster was founded with */
+  /** @default the one that the cluster was bootstrapped with */
   readonly engine?: EngineName;
   readonly version: string;
   readonly generation: number;
@@ -23,7 +23,7 @@ export interface Stack {
   readonly defective: number;
   /** Whether the user has a hook, and what it says. */
   readonly hook?: 'yes' | 'no';
-  /** @default the one that the cluster was founded with */
+  /** @default the one that the cluster was bootstrapped with */
   readonly seal?: 'transit' | 'shamir';
 }
 
@@ -58,7 +58,7 @@ export class Terraform {
         .filter(([slot]) => slots(stack).includes(slot))
         .map(([slot, { id }]) => ({ id, slot, zone: slot, address: id, image: `g${stack.generation}` })),
       engine,
-      seal: stack.seal ?? this.world.founded,
+      seal: stack.seal ?? this.world.bootstrapped,
       formerSeal: this.world.seal === 'transit' ? 'transit' : null,
       autopilot: PRODUCTION_AUTOPILOT,
       timing: timingFor(200, { gate: 40_000, patience: 30_000, drain: 5_000 }),
@@ -71,7 +71,7 @@ export class Terraform {
   }
 
   deploy(stack: Stack, weather: Weather, stages?: readonly Stage[]): Outcome {
-    this.world.wantedSeal = stack.seal ?? this.world.founded;
+    this.world.wantedSeal = stack.seal ?? this.world.bootstrapped;
     this.world.hookSays = stack.hook ?? 'yes';
     this.createMachines(stack);
     this.world.asked = this.desired(stack).nodes.map(({ id }) => id);

@@ -148,11 +148,11 @@ export class World {
   constructor(
     /** The engine of the present or last leader: it decides how membership works. */
     public engine: EngineName,
-    readonly founded: SimSeal,
+    readonly bootstrapped: SimSeal,
     seed: number,
   ) {
-    this.seal = founded;
-    this.wantedSeal = founded;
+    this.seal = bootstrapped;
+    this.wantedSeal = bootstrapped;
     this.random = new Random(seed);
   }
 
@@ -256,7 +256,7 @@ export function boot(
   return node;
 }
 
-/** Founds a cluster with one node. */
+/** Bootstraps a cluster with one node. */
 export function found(world: World, id: string): void {
   const servers = new Map([[id, { voter: true, sticky: false, promoteAsked: false, demoteAsked: false, votedAt: 0 }]]);
   world.raft = {

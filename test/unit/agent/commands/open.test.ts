@@ -30,7 +30,7 @@ describe('open', () => {
     expect(calls).toEqual(['restart']);
   });
 
-  it('kills the founder to restart it: a leader that is asked to end would sleep first', async () => {
+  it('kills the first node to restart it: a leader that is asked to end would sleep first', async () => {
     const { node, calls } = fakeNode({
       health: async () => ({ code: 200 }),
       leader: async () => undefined,

@@ -22,7 +22,7 @@ function waiting(joining: JoiningRecord | null): Observed {
 }
 
 describe('while machines join a cluster that Quorate did not create', () => {
-  test('no second cluster is founded on them, whether they still wait for one or not', () => {
+  test('no second cluster is bootstrapped on them, whether they still wait for one or not', () => {
     expect(decided(desired(IDS), waiting(null))).toBe('initialize a-1');
     expect(decided(desired(IDS), waiting(JOINING))).toBe('refused QRT-JOINING');
     expect(decided(desired(IDS, { standby: true }), waiting(JOINING))).toBe('refused QRT-JOINING');

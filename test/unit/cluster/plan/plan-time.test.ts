@@ -111,7 +111,7 @@ describe('the membership plan of a Terraform plan', () => {
     expect(text).not.toMatch(/-(old|new)\b|future|\d+ s\b/);
   });
 
-  test('founds a cluster where there was none', () => {
+  test('bootstraps a cluster where there was none', () => {
     const first = steps([], members('one'));
     expect(first).toContain('initialize a');
     expect(first).toContain('confirm the keys of the new cluster');

@@ -11,7 +11,7 @@ import { CLUSTER, decided, desired, running } from '../../cluster/builders.js';
 const NODES = ['a-1', 'b-1', 'c-1'];
 const SHARES = { type: 'shamir', key: `shares of ${CLUSTER_ID}` };
 
-/** Custody of a cluster that was founded with a transit seal. */
+/** Custody of a cluster that was bootstrapped with a transit seal. */
 const confirmed: readonly CustodyEvent[] = [
   { event: 'intend', intent },
   { event: 'reply', reply },

@@ -8,8 +8,8 @@ import type { Node } from '../../../../../src/agent/node.js';
 import { AgentClient, unixChannel } from '../../../../../src/channel/index.js';
 import type { RuntimeConfiguration } from '../../../../../src/schema/index.js';
 import { ObjectCopies, SnapshotDir } from '../../../../../src/snapshots/index.js';
+import { bootstrapped } from '../../../../support/agent/bootstrapped.js';
 import { fakeNode } from '../../../../support/agent/fake-node.js';
-import { founded } from '../../../../support/agent/founded.js';
 import { CONFIGURATION } from '../../../../support/agent/machine.js';
 import { serve } from '../../../../support/agent/socket-server.js';
 import { HAS_VAULT, testEngine } from '../../../../support/engine/test-engine.js';
@@ -106,7 +106,7 @@ describe.runIf(HAS_VAULT)('a real engine', () => {
   test('gets a snapshot from its agent, and one that its key does not open only by force', async () => {
     const [location, release] = [await bucket(), { name: 'vault', version: '1.21.4' } as const];
     const binary = await testEngine();
-    const [cluster, other] = await Promise.all([founded(binary, release), founded(binary, release)]);
+    const [cluster, other] = await Promise.all([bootstrapped(binary, release), bootstrapped(binary, release)]);
     try {
       const { root, machine: own } = cluster;
       const configuration = { ...copyingTo(location), engine: release, peers: [] };

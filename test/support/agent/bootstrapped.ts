@@ -8,7 +8,7 @@ import { AgentProcess } from './agent-process.js';
 import { CONFIGURATION, IDENTITY } from './machine.js';
 
 /** A cluster of one real machine, unsealed with the only share that it has. */
-export interface Founded {
+export interface Bootstrapped {
   readonly id: string;
   readonly machine: AgentProcess;
   readonly share: string;
@@ -47,11 +47,11 @@ export async function enrolled(binary: string, release: EngineRelease, change?: 
 }
 
 /** @param change what is different in the engine's template. @default nothing */
-export async function founded(
+export async function bootstrapped(
   binary: string,
   release: EngineRelease,
   change?: (template: string) => string,
-): Promise<Founded> {
+): Promise<Bootstrapped> {
   const { id, machine, working, port, stop } = await enrolled(binary, release, change);
   const { agent } = machine;
   const lab = await ensureKeyPair(working, 'lab');

@@ -16,7 +16,7 @@ function asked(state: 'intent' | 'reply', init: 'none' | 'asked' | 'replied', in
   return { ...withReport(configured(), 'a-1', report), custody: { state, node: 'a-1' } };
 }
 
-describe('founding a cluster', () => {
+describe('bootstrapping a cluster', () => {
   test('every node is configured before one is initialized', () => {
     expect(decided(WANTED, fresh(IDS))).toBe('configure a-1, configure b-1, configure c-1');
   });
@@ -78,7 +78,7 @@ describe('founding a cluster', () => {
   });
 
   test('a joiner is not restarted before its first log: that would brick it', () => {
-    const joined = withReport(founded(), 'b-1', {
+    const joined = withReport(bootstrapped(), 'b-1', {
       ...EMPTY,
       initialized: true,
       hasData: true,
@@ -101,7 +101,7 @@ describe('founding a cluster', () => {
 
   test('a joiner has time to load its first log, and more where the last snapshot took longer', () => {
     const loading = { ...EMPTY, initialized: true, hasData: true, shares: 0, healthCode: 503 };
-    const joined = withReport(founded(), 'b-1', loading);
+    const joined = withReport(bootstrapped(), 'b-1', loading);
     const late = (since: number, snapshotTime: number | null): Observed => {
       const waiting = { key: 'first-log b-1', since };
       return withReport({ ...joined, opState: { ...joined.opState, waiting } }, 'a-1', { snapshotTime });
@@ -113,7 +113,7 @@ describe('founding a cluster', () => {
   });
 
   test('a joiner that was restarted before its first log is wiped, then removed', () => {
-    const joined = withReport(founded(), 'b-1', {
+    const joined = withReport(bootstrapped(), 'b-1', {
       ...EMPTY,
       initialized: true,
       hasData: true,
@@ -158,7 +158,7 @@ function leading(observed: Observed): Observed {
 }
 
 /** Three members of which `b-1` has no vote yet, in a plan that never converged. */
-function founded(): Observed {
+function bootstrapped(): Observed {
   const observed = running(IDS);
   const recent = Object.fromEntries(IDS.map((id) => [id, { ...NO_NODE_RECORD, memberSince: NOW - 1_000 }]));
   const { cluster } = observed;
