@@ -59,14 +59,14 @@ const SEAL_WATCH_MS = 2_000;
 const RENEWAL_MS = 24 * 3_600_000;
 
 /** Where an agent runs: as a process beside others, or as a service of systemd. */
-interface Station {
+interface AgentRuntime {
   readonly home: AgentHome;
   /** Only where systemd runs the node. */
   readonly layout?: MachineLayout;
 }
 
 /** Runs the agent of a machine until SIGTERM. */
-async function main({ home, layout }: Station): Promise<void> {
+async function main({ home, layout }: AgentRuntime): Promise<void> {
   const image = join(dirname(fileURLToPath(import.meta.url)), '..');
   const identity = identityDocument.parse(JSON.parse(readFileSync(home.identity, 'utf8')));
   const manifest = imageManifest.parse(JSON.parse(readFileSync(join(image, 'manifest.json'), 'utf8')));
@@ -187,7 +187,7 @@ async function shutDown(node: Node, socket: string): Promise<void> {
   process.exit(0);
 }
 
-function underSystemd(layout: MachineLayout): Station {
+function underSystemd(layout: MachineLayout): AgentRuntime {
   return { home: machineHome(layout), layout };
 }
 

@@ -87,9 +87,10 @@ function write(dir: string, files: Readonly<Record<string, string | Uint8Array>>
 
 function summary(evidence: Evidence, { interactive, env }: CommandIO): string {
   const { deploys, ceremonies, restore_drills, renewals, losses, others, missing } = evidence;
-  const failed = (deeds: Evidence['deploys']) => String(deeds.filter(({ outcome }) => outcome !== 'done').length);
+  const failed = (operations: Evidence['deploys']) =>
+    String(operations.filter(({ outcome }) => outcome !== 'done').length);
   const rows = Object.entries({ deploys, ceremonies, 'restore drills': restore_drills, renewals, others }).map(
-    ([name, deeds]) => [name, String(deeds.length), failed(deeds)],
+    ([name, operations]) => [name, String(operations.length), failed(operations)],
   );
   return [
     ...table(['WHAT', 'ON RECORD', 'NOT DONE'], rows, paintFor(interactive, env)),

@@ -77,7 +77,7 @@ export {
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { hasUsableData, isProvenDead, unseenVoters, vaultBesideOpenBao } from './plan/node-state.js';
-export { canLoseVote, isRemovalConfirmed } from './plan/tally.js';
+export { canLoseVote, isRemovalConfirmed } from './plan/quorum.js';
 export { awaitReplaced, RESTORED_MS } from './restore/await-replaced.js';
 export { verifyEveryVoter } from './restore/await-serving.js';
 export { type ChosenSnapshot, chooseSnapshot, type Loss, lossOf, recordedWith } from './restore/choose-snapshot.js';

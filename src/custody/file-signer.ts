@@ -8,7 +8,7 @@ import { type Authorities, type EnrolledIdentity, noAuthority, type Signer } fro
 import type { WorkingStore } from './working/working-store.js';
 import { createAuthority, mayHaveIssuers, opened, type StoredAuthority, storedAuthority } from './x509/authority.js';
 import type { SignedCertificate } from './x509/end-certificate.js';
-import type { Vouch } from './x509/issued-chain.js';
+import type { SignCa } from './x509/issued-chain.js';
 
 const NAME = 'authorities';
 
@@ -41,7 +41,7 @@ export class FileSigner implements Signer {
      * Has an external CA certify the server CA.
      * @default the server CA is a root
      */
-    private readonly vouch?: Vouch,
+    private readonly vouch?: SignCa,
   ) {}
 
   async prepare(): Promise<void> {

@@ -49,5 +49,5 @@ export { storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';
 export { selfSigned } from './x509/authority.js';
 export { isBoundTo } from './x509/end-certificate.js';
-export { certificatesOf, type Vouch } from './x509/issued-chain.js';
+export { certificatesOf, type SignCa } from './x509/issued-chain.js';
 export { acceptableFor, namesLacking, requestForNames } from './x509/names-certificate.js';

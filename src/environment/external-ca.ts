@@ -5,8 +5,8 @@ import {
   bundle,
   certificatesOf,
   namesCertificate,
+  type SignCa,
   type Signer,
-  type Vouch,
   type WorkingStore,
 } from '../custody/index.js';
 import { howItFailed, inTime, writeFileAtomically } from '../lib/index.js';
@@ -20,7 +20,7 @@ const ANSWER_MS = 120_000;
  * Has a customer's own CA sign, with the command that the project names: it reads a request and prints the
  * certificate with its issuers. It runs as the user who deploys, with that user's environment variables.
  */
-export function vouchBy(projectDir: string, environment: string, { roots, sign }: CaLocation): Vouch {
+export function vouchBy(projectDir: string, environment: string, { roots, sign }: CaLocation): SignCa {
   return async (request) => {
     try {
       const trusted = certificatesOf(await readFile(resolve(projectDir, roots)));

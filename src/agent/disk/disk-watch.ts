@@ -4,8 +4,8 @@ import { Worker } from 'node:worker_threads';
 import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
 import { noteFault } from '../watch/faults.js';
+import { GUARD_PROGRAM, type GuardedNode, type GuardOptions } from './guarded-node.js';
 import { DiskProbe } from './probe.js';
-import { GUARD_PROGRAM, type GuardOptions, type Ward } from './ward.js';
 
 const POLL_MS = 1_000;
 /** Busy disks answer sooner. */
@@ -43,9 +43,9 @@ export class DiskWatch {
     // Agents of tests have no second program.
     if (faults.has('disk') || !existsSync(program)) return;
     const ca = readFileSync(home.tls.serverCa, 'utf8');
-    const ward: Ward = { engine: supervisor.child, address: identity.address, index, voters, ca };
+    const guarded: GuardedNode = { engine: supervisor.child, address: identity.address, index, voters, ca };
     this.#guard ??= this.#start(program);
-    this.#guard.postMessage(ward);
+    this.#guard.postMessage(guarded);
   }
 
   /** Another node is the leader. */

@@ -5,17 +5,17 @@ import { listenerOf, type PortName } from '../../protocol/index.js';
 import { askMachine } from '../engine/root-command.js';
 import { areQuorum, isAbleToLead } from '../watch/succession.js';
 import { DiskGuard } from './guard.js';
+import type { GuardedNode, GuardOptions } from './guarded-node.js';
 import { DiskProbe } from './probe.js';
-import type { GuardOptions, Ward } from './ward.js';
 
 // A thread of the agent, because the agent itself may hang in a file call when the disk does. It makes none.
 
 const POLL_MS = 1_000;
 const ANSWER_MS = 1_000;
 
-let ward: Ward | undefined;
-parentPort?.on('message', (next: Ward) => {
-  ward = next;
+let guarded: GuardedNode | undefined;
+parentPort?.on('message', (next: GuardedNode) => {
+  guarded = next;
 });
 
 const { file, commandSocket } = workerData as GuardOptions;
@@ -25,15 +25,15 @@ poll();
 
 /** Whether the other voters are a quorum without this node, serve, and have its log. */
 async function isReady(): Promise<boolean> {
-  if (ward === undefined) return false;
-  const { voters, address } = ward;
+  if (guarded === undefined) return false;
+  const { voters, address } = guarded;
   const able = await Promise.all(voters.filter((voter) => voter !== address).map(isAble));
   return areQuorum(able.filter(Boolean).length, voters.length);
 }
 
 async function isAble(voter: string): Promise<boolean> {
-  if (ward === undefined) return false;
-  const { index, address, ca } = ward;
+  if (guarded === undefined) return false;
+  const { index, address, ca } = guarded;
   try {
     const [health, leader] = await Promise.all([
       ask(voter, 'api', '/v1/sys/health', ca),
@@ -65,7 +65,7 @@ function ask(address: string, port: PortName, path: string, ca: string) {
 }
 
 async function end(): Promise<void> {
-  const engine = ward?.engine;
+  const engine = guarded?.engine;
   if (engine === undefined) return;
   if (engine === null) await askMachine(commandSocket, 'restart-at-once');
   else if (await isAlive(engine)) process.kill(engine.pid, 'SIGKILL');

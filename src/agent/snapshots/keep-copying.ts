@@ -2,7 +2,7 @@ import { reasonOf } from '../../protocol/index.js';
 import { copyAll, thinOut, thinOutCopies, uncopied } from '../../snapshots/copies/copy-all.js';
 import { SnapshotDir } from '../../snapshots/directory.js';
 import type { Node } from '../node.js';
-import { type Duty, dutyOf, note } from './schedule.js';
+import { jobOf, note, type SnapshotJob } from './schedule.js';
 
 const POLL_MS = 2_000;
 /** Milliseconds between attempts while copying fails, so that storage that is down is not flooded. */
@@ -13,17 +13,17 @@ const RETRY_MS = 15_000;
  * taking of snapshots: slow or unreachable storage delays none, and missing copies are made later. Without a copy none
  * expires; where the disk lacks room, the next one makes it.
  */
-export function keepCopying(node: Node, find: typeof dutyOf = dutyOf): void {
+export function keepCopying(node: Node, find: typeof jobOf = jobOf): void {
   const dir = new SnapshotDir(node.home.snapshots);
   const poll = async (): Promise<void> => {
-    const duty = await find(node).catch(() => null);
-    const isDone = duty === null || (await copy(node, dir, duty).finally(() => duty.copies?.close()));
+    const job = await find(node).catch(() => null);
+    const isDone = job === null || (await copy(node, dir, job).finally(() => job.copies?.close()));
     setTimeout(() => void poll(), isDone ? POLL_MS : RETRY_MS).unref();
   };
   void poll();
 }
 
-async function copy(node: Node, dir: SnapshotDir, { copies, cluster, schedule }: Duty): Promise<boolean> {
+async function copy(node: Node, dir: SnapshotDir, { copies, cluster, schedule }: SnapshotJob): Promise<boolean> {
   try {
     const missing = copies === null ? null : (await uncopied(dir, copies, cluster)).length;
     note(node, { uncopied: missing });

@@ -5,7 +5,7 @@ import { freeSpace } from '../../snapshots/free-space.js';
 import { isOrdinary } from '../../snapshots/retention.js';
 import type { Node } from '../node.js';
 import { spareBytes } from './replicas.js';
-import { dutyOf, note } from './schedule.js';
+import { jobOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
 
 /** Milliseconds between two polls: few enough for a new leader to be on time, enough to cause no noticeable load. */
@@ -19,13 +19,13 @@ const STORAGE_MS = 10_000;
 
 /** The functions that {@link keepTaking} calls; tests replace them. */
 interface Taking {
-  readonly dutyOf: typeof dutyOf;
+  readonly jobOf: typeof jobOf;
   readonly take: typeof takeSnapshot;
   readonly lacksRoom: typeof lacksRoom;
 }
 
 /** Takes snapshots on schedule while this node is the leader. */
-export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnapshot, lacksRoom }): void {
+export function keepTaking(node: Node, taking: Taking = { jobOf, take: takeSnapshot, lacksRoom }): void {
   const dir = new SnapshotDir(node.home.snapshots);
   const poll = async (): Promise<void> => {
     const wait = await takeWhenDue(node, dir, taking).catch((error: unknown) => {
@@ -41,8 +41,8 @@ export function keepTaking(node: Node, taking: Taking = { dutyOf, take: takeSnap
 
 /** @returns milliseconds until the next poll */
 async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promise<number> {
-  const duty = await taking.dutyOf(node);
-  if (duty === null) {
+  const job = await taking.jobOf(node);
+  if (job === null) {
     if (node.snapshots !== null || !('keptSnapshot' in node)) {
       const kept = (await dir.list()).find(isOrdinary);
       node.keptSnapshot = kept && { cluster_id: kept.cluster_id, taken: kept.taken, size: kept.size };
@@ -51,7 +51,7 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
     return IDLE_POLL_MS;
   }
   node.keptSnapshot = undefined;
-  const { configuration, schedule, cluster, copies } = duty;
+  const { configuration, schedule, cluster, copies } = job;
   const all = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
   // The newest snapshot may be one that another leader has taken and copied, and not be on this disk.
   const newest = [all[0]?.taken, node.snapshots?.newest]

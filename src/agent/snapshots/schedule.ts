@@ -4,7 +4,7 @@ import { briefly, type Node } from '../node.js';
 import { copiesIn } from './copies.js';
 
 /** The snapshot schedule that the leader has to follow, and what it needs for that. */
-export interface Duty {
+export interface SnapshotJob {
   readonly configuration: RuntimeConfiguration;
   readonly schedule: SnapshotSchedule;
   /** Id of the cluster. */
@@ -14,7 +14,7 @@ export interface Duty {
 }
 
 /** Null while this node does not lead, is not trusted yet, or has no schedule. */
-export async function dutyOf(node: Node): Promise<Duty | null> {
+export async function jobOf(node: Node): Promise<SnapshotJob | null> {
   const { configuration, admitted } = node.memory.get();
   const schedule = configuration?.snapshots ?? null;
   if (configuration === null || schedule === null || !admitted || !(await leads(node))) return null;

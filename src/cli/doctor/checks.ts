@@ -161,10 +161,10 @@ export async function examine(surroundings: Surroundings): Promise<readonly Find
 
 const GIGABYTE = 1e9;
 /** An engine is 140 MB in the cache and once more in every image; nodes add their data. */
-const LEAST = 1 * GIGABYTE;
+const MINIMUM = 1 * GIGABYTE;
 
 /** Checks the disk space for images and nodes, which are in the project's directory. */
-export async function checkDisk({ project }: Surroundings, least = LEAST): Promise<Finding> {
+export async function checkDisk({ project }: Surroundings, least = MINIMUM): Promise<Finding> {
   const { bavail, bsize } = await statfs(project);
   const free = bavail * bsize;
   const message = `${(free / GIGABYTE).toFixed(1)} GB free at ${project}`;

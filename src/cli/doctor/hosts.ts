@@ -3,7 +3,7 @@ import {
   firewallCommands,
   firewallFix,
   HostShell,
-  lackedByHost,
+  hostProblems,
   missingNft,
   unreachedFrom,
 } from '../../drivers/index.js';
@@ -68,11 +68,11 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     const { address, login, node_addresses: addresses } = host;
     const name = `host ${address}`;
     const needs = { architecture: machines.architecture, addresses, port: services?.port, wrapping };
-    const lacked = await logIn(host, async (shell) => {
-      const found = await lackedByHost(shell, needs);
+    const missing = await logIn(host, async (shell) => {
+      const found = await hostProblems(shell, needs);
       return found.length === 0 && services ? await checkNft(shell) : found;
     });
-    if (lacked.length > 0) return lacked.map(({ lacks, fix }) => fail(name, lacks, fix));
+    if (missing.length > 0) return missing.map(({ problem, fix }) => fail(name, problem, fix));
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
     if (addresses.length > 1) return [ok(name, fit)];

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { OpStateStore } from '../../cluster/index.js';
-import { lackedForMachines } from '../../drivers/index.js';
+import { machineProblem } from '../../drivers/index.js';
 import { type Environment, openEnvironment } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
 import { probeSandbox } from '../../operations/drills/probe.js';
@@ -33,21 +33,21 @@ const synthesized = z.object({
 /** Checks that nspawn machines can be baked and booted here. Fails if the next deploy of this stack needs that. */
 export async function checkMachines(
   { project, environment: name, configuration }: Omit<Surroundings, 'env'>,
-  lacked = lackedForMachines(),
+  missing = machineProblem(),
 ): Promise<Finding> {
-  if (!lacked) return ok('machines', 'nspawn machines can be baked and booted');
+  if (!missing) return ok('machines', 'nspawn machines can be baked and booted');
   const stack = synthesized.safeParse(configuration).data;
-  if (stack === undefined || name === null) return warn('machines', lacked.lacks, lacked.fix);
+  if (stack === undefined || name === null) return warn('machines', missing.problem, missing.fix);
   const baked = Object.values(stack.resource.quorate_image).find(({ form }) => form === 'machine');
   if (baked === undefined) return ok('machines', 'this stack needs no nspawn machine on this host');
-  if (!baked.on_demand) return fail('machines', lacked.lacks, lacked.fix);
+  if (!baked.on_demand) return fail('machines', missing.problem, missing.fix);
   const hosts = (stack.locals?.quorate_hosts ?? []).map(({ address }) => address);
   const why = await whyBaked(openEnvironment(project, name), baked.digest, hosts);
   const fix =
     'Deploy it as root on Linux, where `quorate doctor` finds the packages. Servers without `nodeAddresses` need neither.';
   return why === null
-    ? warn('machines', `a deploy that bakes an image would fail: ${lacked.lacks}`, fix)
-    : fail('machines', `the next deploy bakes an image, because ${why}: ${lacked.lacks}`, fix);
+    ? warn('machines', `a deploy that bakes an image would fail: ${missing.problem}`, fix)
+    : fail('machines', `the next deploy bakes an image, because ${why}: ${missing.problem}`, fix);
 }
 
 /** Why the next deploy to containers on these hosts bakes their image; null if it does not. */

@@ -49,7 +49,7 @@ export interface PlanReport {
   readonly environment: string;
   readonly cluster_id: string | null;
   readonly engine: EngineRelease;
-  readonly outcome: Foresight['outcome'];
+  readonly outcome: Forecast['outcome'];
   /** Who paused the environment, if it is paused: a deploy then stops before its first step. */
   readonly paused: StatusReport['paused'];
   readonly nodes: readonly PlanNode[];
@@ -108,7 +108,7 @@ function observedOf({ state, voter, version, image }: NodeObservation): PlanNode
 }
 
 /** What a deploy of the same stack would do, and why it would stop. */
-interface Foresight {
+interface Forecast {
   readonly outcome: 'nothing' | 'steps' | 'held' | 'refused';
   readonly steps: readonly MembershipStep[];
   readonly risks: readonly Risk[];
@@ -122,7 +122,7 @@ interface Foresight {
  * Predicts the next deploy. If machines are down, Terraform replaces them first, and the steps after that are planned
  * as `cdktf diff` plans them. Otherwise the steps are planned from the observed state.
  */
-export function foresee(spec: ClusterSpec, observation: Observation, now: number): Foresight {
+export function foresee(spec: ClusterSpec, observation: Observation, now: number): Forecast {
   // Plan as if there were no pause: it delays the steps and does not change them. The report names it separately.
   const observed = { ...observation.observed, paused: null, opState: noteObservation(observation.observed, now) };
   const planned = plan(desiredOf(spec), observed, capabilitiesNow(spec, observed), now);
@@ -138,7 +138,7 @@ export function foresee(spec: ClusterSpec, observation: Observation, now: number
 }
 
 /** The steps after Terraform has replaced or started machines; null when none is down, or when too little is known. */
-function repairOf(spec: ClusterSpec, observation: Observation): Omit<Foresight, 'risks'> | null {
+function repairOf(spec: ClusterSpec, observation: Observation): Omit<Forecast, 'risks'> | null {
   const members = membersOf(spec).map((member) => {
     const node = observation.observed.nodes.find(({ id }) => id === member.machine_id);
     return { ...member, machine: node?.machine ?? ('gone' as const) };

@@ -8,7 +8,7 @@ export { noteAfterStep, noteBeforeStep, type StepOutcome } from './memory-step.j
 export { plan, planned } from './plan.js';
 export { planAtPlanTime, problemAtPlanTime } from './plan-time.js';
 export type { PlannedMember, PlanTimeSettings, PriorMember } from './plan-time-observation.js';
+export { mayStop } from './quorum.js';
 export { custodyRefusal, stackRefusal } from './refusal.js';
 export { Repetition } from './repetition.js';
-export { mayStop } from './tally.js';
 export { leaderProblem, possibleLeaders, unanswered, unknownLeader } from './unanswered.js';

@@ -9,7 +9,7 @@ import {
 import type { PlanContext } from './context.js';
 import { type Decision, waitKey } from './decision.js';
 import { isInSync, lagOf } from './gate.js';
-import { isRemovalConfirmed } from './tally.js';
+import { isRemovalConfirmed } from './quorum.js';
 
 /**
  * Notes what an observation shows: since when a node has been a member, in sync, or missing from the configuration.

@@ -10,9 +10,9 @@ import { noteAfterStep, noteBeforeStep } from './memory-step.js';
 import type { Projected, ProjectionContext } from './projected.js';
 import { projectEngineStep } from './projection-engine.js';
 import { projectMembershipStep, projectWait } from './projection-wait.js';
+import { countVotes } from './quorum.js';
 import { isRollout } from './rollout.js';
 import { sealGap, sealInForce } from './seal-change.js';
-import { tally } from './tally.js';
 
 /** No operation on seven nodes has nearly as many steps: a plan that reaches this number goes in circles. */
 const LONGEST_PLAN = 400;
@@ -72,7 +72,7 @@ function advance(
   for (const draft of drafts) {
     at = project(at, draft.step, { desired, capabilities });
     at = { now: at.now, observed: { ...at.observed, opState: noteObservation(at.observed, at.now) } };
-    into.push({ ...draft, ...tally(planContextOf(desired, at.observed, capabilities, at.now)) });
+    into.push({ ...draft, ...countVotes(planContextOf(desired, at.observed, capabilities, at.now)) });
   }
   return at;
 }
@@ -95,7 +95,7 @@ function risksOf(ctx: PlanContext): readonly Risk[] {
   if (observed.cluster !== null && down.length > 0) {
     risks.push({
       code: 'QRT-RISK-VOTER-DOWN',
-      message: `${list(down)} was not seen serving: tolerance is ${Math.max(0, tally(ctx).tolerance)}.`,
+      message: `${list(down)} was not seen serving: tolerance is ${Math.max(0, countVotes(ctx).tolerance)}.`,
     });
   }
   if (ctx.voting.length === 1) {

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
-import { roomBelow, type Vouch, type VouchedAuthority, vouched } from './issued-chain.js';
+import { roomBelow, type SignCa, type VouchedAuthority, vouched } from './issued-chain.js';
 import {
   type AuthorityKind,
   ECDSA,
@@ -33,7 +33,7 @@ export async function createAuthority(
   kind: AuthorityKind,
   environment: string,
   now = Date.now(),
-  vouch?: Vouch,
+  vouch?: SignCa,
 ): Promise<StoredAuthority> {
   const keys = await newKeyPair();
   return { ...(await certified(kind, environment, { keys }, now, vouch)), key: exportPrivateKey(keys) };
@@ -45,7 +45,7 @@ export async function certified(
   environment: string,
   signer: Pick<SigningAuthority, 'keys' | 'crypto'>,
   now: number,
-  vouch?: Vouch,
+  vouch?: SignCa,
 ): Promise<AuthorityCertificate | VouchedAuthority> {
   if (vouch) return await vouched(kind, environment, signer, vouch, now);
   return { certificate: await certify(kind, environment, signer, now), chain: '', anchor: null };

@@ -7,7 +7,7 @@ import { type AuthorityKind, ECDSA, LIFETIME, loadX509, type SigningAuthority } 
 const NODE_USAGES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
 
 /** What an external CA returned for a request. */
-export interface VouchedFor {
+export interface SignedCa {
   /** The certificate for the request's key and the certificates above it, in any order. PEM. */
   readonly certificates: string;
   /** Roots that clients already trust. PEM. */
@@ -15,7 +15,7 @@ export interface VouchedFor {
 }
 
 /** Has an external CA certify the key of a request (PKCS #10, PEM) as a CA. */
-export type Vouch = (request: string) => Promise<VouchedFor>;
+export type SignCa = (request: string) => Promise<SignedCa>;
 
 /** A CA that an external one certified: its certificate, the intermediates above it, and the root. PEM. */
 export interface VouchedAuthority {
@@ -36,7 +36,7 @@ export async function vouched(
   kind: AuthorityKind,
   environment: string,
   { keys, crypto }: Pick<SigningAuthority, 'keys' | 'crypto'>,
-  vouch: Vouch,
+  vouch: SignCa,
   now: number,
 ): Promise<VouchedAuthority> {
   const name = `Quorate ${environment} ${kind} authority`;

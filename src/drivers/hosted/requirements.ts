@@ -15,13 +15,13 @@ import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
 
 /** Something that keeps a host from running a node. */
-export interface HostLack {
-  readonly lacks: string;
+export interface HostProblem {
+  readonly problem: string;
   readonly fix: string;
 }
 
 /** What a stack needs of a host. */
-export interface HostNeeds {
+export interface HostRequirements {
   readonly architecture: Architecture;
   readonly addresses: readonly string[];
   /** The clients' port, for nodes on the host's own address. @default 8200 */
@@ -48,9 +48,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 };
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 /** Two images, and room for the data of two nodes. */
-const LEAST_MIB = 1024;
+const MIN_MIB = 1024;
 /** Of glibc for Node.js 22, of Linux for packet filter tables that belong to a process, of systemd for `ProtectProc`. */
-const LEAST = { glibc: '2.28', Linux: '5.12', systemd: '247' };
+const MINIMUM = { glibc: '2.28', Linux: '5.12', systemd: '247' };
 
 const programs = (names: string) => `for name in ${names}; do command -v $name > /dev/null || echo program $name; done`;
 
@@ -59,7 +59,7 @@ const modules = (names: string) => `for name in ${names}; do
   grep -qw $name /proc/filesystems || modprobe -nv $name 2>/dev/null | tail -n 1 | grep -q ^insmod || echo module $name
 done`;
 
-function forContainers({ addresses }: HostNeeds): string {
+function forContainers({ addresses }: HostRequirements): string {
   return `${programs('ip mount unshare nsenter flock ssh-keygen')}
 ${modules('squashfs overlay')}
 [ -e /dev/loop-control ] || echo loop
@@ -72,14 +72,14 @@ done`;
 }
 
 /** Nothing listens on the endpoint's ports, whose connections are redirected: they would be taken from whatever does. */
-function forServices({ addresses, port = PORTS.api }: HostNeeds): string {
+function forServices({ addresses, port = PORTS.api }: HostRequirements): string {
   const ip = ipOf(addresses[0] ?? '');
   return `${programs('ip ss mount flock setpriv /bin/kill bash gzip')}
 command -v nft > /dev/null || command -v apt-get > /dev/null || echo nft
 older() { [ "$(printf '%s\\n' "$2" "$3" | sort -V | head -n 1)" = "$2" ] || echo version $1 $2 $3; }
-older glibc ${LEAST.glibc} "$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
-older Linux ${LEAST.Linux} "$(uname -r)"
-older systemd ${LEAST.systemd} "$(systemctl --version 2>/dev/null | awk 'NR == 1 { print $2 }')"
+older glibc ${MINIMUM.glibc} "$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
+older Linux ${MINIMUM.Linux} "$(uname -r)"
+older systemd ${MINIMUM.systemd} "$(systemctl --version 2>/dev/null | awk 'NR == 1 { print $2 }')"
 ! findmnt -n -o OPTIONS -T /var/lib | grep -qw noexec || echo noexec
 command -v ss > /dev/null || exit 0
 [ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
@@ -89,7 +89,7 @@ for port in ${port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)"
 }
 
 /** Sends no PIN, and stores nothing in a TPM. A container has the tools and the HSM's library in its image. */
-function forWrapping({ wrapping, addresses }: HostNeeds): string {
+function forWrapping({ wrapping, addresses }: HostRequirements): string {
   if (wrapping === undefined) return '';
   const device = wrapping.wrap === 'tpm' ? `[ -e ${TPM_DEVICE} ] || { echo tpm; exit 0; }\n` : '';
   if (!addresses.some(hasPortBlock)) return device;
@@ -103,7 +103,7 @@ said=$(TSS2_LOG=all+none timeout 10 ${tool} ${args} 2>&1 > /dev/null < /dev/null
 }
 
 /** Finds what a host lacks, and changes nothing on it. */
-export async function lackedByHost(shell: HostShell, needs: HostNeeds): Promise<readonly HostLack[]> {
+export async function hostProblems(shell: HostShell, needs: HostRequirements): Promise<readonly HostProblem[]> {
   const script = `[ -d /run/systemd/system ] || echo systemd
 echo processor $(uname -m)
 echo disk $(df -Pm /var/lib | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)
@@ -113,66 +113,69 @@ ${forWrapping(needs)}
 )
 ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
   const lines = (await shell.run('be examined', script)).trim().split('\n');
-  return lines.flatMap((line) => lackOf(line.split(' '), needs) ?? []);
+  return lines.flatMap((line) => problemOf(line.split(' '), needs) ?? []);
 }
 
-function lackOf([kind, value = '', ...rest]: readonly string[], { architecture }: HostNeeds): HostLack | null {
+function problemOf(
+  [kind, value = '', ...rest]: readonly string[],
+  { architecture }: HostRequirements,
+): HostProblem | null {
   const [least, found = 'none'] = rest;
   switch (kind) {
     case 'systemd':
-      return { lacks: 'it does not run systemd', fix: 'Use a server with systemd, for example Debian 12.' };
+      return { problem: 'it does not run systemd', fix: 'Use a server with systemd, for example Debian 12.' };
     case 'program':
-      return { lacks: `${value} is not installed`, fix: `As root: apt-get install ${PROGRAMS[value]}` };
+      return { problem: `${value} is not installed`, fix: `As root: apt-get install ${PROGRAMS[value]}` };
     case 'module':
-      return { lacks: `its kernel has no ${value}`, fix: `Install or allow the kernel module ${value}.` };
+      return { problem: `its kernel has no ${value}`, fix: `Install or allow the kernel module ${value}.` };
     case 'loop':
-      return { lacks: 'it has no loop devices', fix: 'Use a server or a virtual machine, not a container.' };
+      return { problem: 'it has no loop devices', fix: 'Use a server or a virtual machine, not a container.' };
     case 'processor':
       if (value === PROCESSORS[architecture]) return null;
       return {
-        lacks: `its processor is ${value}, and the image is for ${architecture}`,
+        problem: `its processor is ${value}, and the image is for ${architecture}`,
         fix: 'Set `architecture` in the properties of Platform.hosts.',
       };
     case 'disk':
-      if (Number(value) >= LEAST_MIB) return null;
-      return { lacks: `/var/lib has ${value} MiB free, expected ${LEAST_MIB}`, fix: 'Free disk space.' };
+      if (Number(value) >= MIN_MIB) return null;
+      return { problem: `/var/lib has ${value} MiB free, expected ${MIN_MIB}`, fix: 'Free disk space.' };
     case 'network':
       return {
-        lacks: `${value} is in none of its networks`,
+        problem: `${value} is in none of its networks`,
         fix: 'Choose `nodeAddresses` from the subnet of one of its interfaces.',
       };
     case 'own':
-      return { lacks: `${value} is its own address`, fix: 'Choose `nodeAddresses` that nothing else uses.' };
+      return { problem: `${value} is its own address`, fix: 'Choose `nodeAddresses` that nothing else uses.' };
     case 'nft':
-      return { lacks: 'nft is not installed', fix: 'Install the package nftables; its service can stay disabled.' };
+      return { problem: 'nft is not installed', fix: 'Install the package nftables; its service can stay disabled.' };
     case 'version':
       return {
-        lacks: `it needs ${value} ${least} or later, and has ${found}`,
+        problem: `it needs ${value} ${least} or later, and has ${found}`,
         fix: 'Use a newer distribution, for example Debian 12.',
       };
     case 'noexec':
       return {
-        lacks: '/var/lib is mounted with noexec',
+        problem: '/var/lib is mounted with noexec',
         fix: 'Mount it without noexec: the binaries of nodes are stored there.',
       };
     case 'foreign':
       return {
-        lacks: `${value} is not the address of any of its interfaces`,
+        problem: `${value} is not the address of any of its interfaces`,
         fix: 'Set `privateAddress` to the address that `ip -4 address` shows on it, at which the other servers reach it.',
       };
     case 'port':
       return {
-        lacks: `another program listens on port ${value}`,
+        problem: `another program listens on port ${value}`,
         fix: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
       };
     case 'tpm':
       return {
-        lacks: `it has no TPM 2.0: ${TPM_DEVICE} does not exist`,
+        problem: `it has no TPM 2.0: ${TPM_DEVICE} does not exist`,
         fix: 'Enable the TPM in its firmware, or add one to the virtual machine.',
       };
     case 'hardware':
       return {
-        lacks: `it cannot use the ${value.toUpperCase()}: ${rest.join(' ')}`,
+        problem: `it cannot use the ${value.toUpperCase()}: ${rest.join(' ')}`,
         fix:
           value === 'tpm'
             ? 'The TPM needs an enabled owner hierarchy without a password.'
@@ -189,12 +192,12 @@ function lackOf([kind, value = '', ...rest]: readonly string[], { architecture }
  * @param taken an address that the machine takes at once: no neighbour of the host may answer for it
  * @throws QuorateError `QRT-HOST-UNFIT` or `QRT-ADDRESS-IN-USE`
  */
-export async function assertHostFit(shell: HostShell, needs: HostNeeds, taken: string | null): Promise<void> {
+export async function assertHostReady(shell: HostShell, needs: HostRequirements, taken: string | null): Promise<void> {
   const { address } = shell.host;
-  const lacked = await lackedByHost(shell, needs);
-  if (lacked.length > 0) {
-    const message = `the host ${address} cannot run a node: ${lacked.map(({ lacks }) => lacks).join('; ')}`;
-    throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(lacked.map(({ fix }) => fix))].join(' '));
+  const missing = await hostProblems(shell, needs);
+  if (missing.length > 0) {
+    const message = `the host ${address} cannot run a node: ${missing.map(({ problem }) => problem).join('; ')}`;
+    throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(missing.map(({ fix }) => fix))].join(' '));
   }
   if (taken === null || hasPortBlock(taken)) return;
   // A packet to the discard port makes the kernel ask who has the address. A host does not hear its own machines.

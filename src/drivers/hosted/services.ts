@@ -12,7 +12,7 @@ import {
   TUNNEL_PROGRAM,
 } from '../../schema/index.js';
 import { HostedNode, LOCK } from './node.js';
-import type { HostLack } from './requirements.js';
+import type { HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
 import type { HostedName } from './unit.js';
 
@@ -65,7 +65,7 @@ const NFT_FIX = "Install the package nftables on it, or let it reach its distrib
 const MIRROR_SECONDS = 120;
 
 /** Whether a deploy could give a node `nft`. Only a download shows that; it goes to a temporary directory. */
-export async function missingNft(shell: HostShell): Promise<readonly HostLack[]> {
+export async function missingNft(shell: HostShell): Promise<readonly HostProblem[]> {
   const script = `if command -v nft > /dev/null || ls -d ${SERVICES_HOME}/*/nft/files > /dev/null 2>&1; then exit 0; fi
 scratch=$(mktemp -d /var/tmp/quorate-nft.XXXXXX)
 trap 'rm -rf "$scratch"' EXIT
@@ -75,7 +75,7 @@ chmod 0755 "$scratch"
 cd "$scratch"
 timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'`;
   const reason = endOfOutput(await shell.run('check its package mirror', script));
-  return reason === '' ? [] : [{ lacks: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
+  return reason === '' ? [] : [{ problem: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
 }
 
 /** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */

@@ -7,28 +7,28 @@ import programs from './programs.json' with { type: 'json' };
 const DIRS = ['/usr/bin', '/usr/sbin', '/bin', '/sbin'];
 
 /** What this host lacks to run nspawn machines, and how to fix that; null when nothing is missing. */
-export function lackedForMachines(
+export function machineProblem(
   dirs: readonly string[] = DIRS,
   uid = process.getuid?.(),
-): { readonly lacks: string; readonly fix: string } | null {
+): { readonly problem: string; readonly fix: string } | null {
   if (process.platform !== 'linux') {
-    return { lacks: 'nspawn machines need Linux', fix: 'Machines as processes, the default, also run on macOS.' };
+    return { problem: 'nspawn machines need Linux', fix: 'Machines as processes, the default, also run on macOS.' };
   }
   const missing = Object.entries(programs).filter(([name]) => !dirs.some((dir) => existsSync(join(dir, name))));
   if (missing.length > 0) {
     return {
-      lacks: `nspawn machines cannot be created here: ${missing.map(([name]) => name).join(', ')} not found`,
+      problem: `nspawn machines cannot be created here: ${missing.map(([name]) => name).join(', ')} not found`,
       fix: `As root: apt-get install ${missing.map(([, name]) => name).join(' ')}`,
     };
   }
   if (uid === 0) return null;
   return {
-    lacks: 'nspawn machines can only be created by root',
+    problem: 'nspawn machines can only be created by root',
     fix: 'Machines as processes, the default, need no root.',
   };
 }
 
 /** @throws QuorateError `QRT-MACHINES-HERE` where no nspawn machine can be made. */
-export function assertMachinesPossible(lacked = lackedForMachines()): void {
-  if (lacked) throw new QuorateError('QRT-MACHINES-HERE', lacked.lacks, lacked.fix);
+export function assertMachinesPossible(missing = machineProblem()): void {
+  if (missing) throw new QuorateError('QRT-MACHINES-HERE', missing.problem, missing.fix);
 }

@@ -8,7 +8,7 @@ const LEADER_MS = 40_000;
 const ANSWER_MS = 2_000;
 
 /** Where a foreign cluster is, and which one it is. */
-type Whereabouts = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
+type ClusterAddress = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
 
 /** A cluster whose members are on both sides, as the one node that leads it reports it. */
 export interface MixedView {
@@ -50,7 +50,7 @@ export class MixedCluster {
   }
 
   /** @throws QuorateError `QRT-NO-LEADER` when no member of this cluster leads it */
-  async observe(context: JobContext, where: Whereabouts): Promise<MixedView> {
+  async observe(context: JobContext, where: ClusterAddress): Promise<MixedView> {
     const observe = () => this.#find(context, where);
     const found = await waitUntil(observe, { deadlineMs: LEADER_MS, intervalMs: 300, signal: context.signal });
     if (found !== undefined) return found;
@@ -61,7 +61,7 @@ export class MixedCluster {
     );
   }
 
-  async #find({ access }: JobContext, { address, ca, clusterId }: Whereabouts): Promise<MixedView | undefined> {
+  async #find({ access }: JobContext, { address, ca, clusterId }: ClusterAddress): Promise<MixedView | undefined> {
     const machines = (await access.platform.machines()).filter(({ state }) => state === 'running');
     const ours = new Map<string, EngineClient>(
       await Promise.all(

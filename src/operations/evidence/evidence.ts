@@ -3,7 +3,7 @@ import type { RestoreDrill } from '../drills/restore-record.js';
 import type { PastLoss } from '../heal/losses.js';
 
 /** One operation, as its journal tells it. */
-export interface Deed {
+export interface JournalOp {
   /** Id of the operation. */
   readonly operation: string;
   /** What was asked for, for example `deploy` or `keys-rekey`. */
@@ -24,7 +24,7 @@ export interface Deed {
 }
 
 /** A restore drill: what was done, and what was found if everything was there. */
-export interface DrillDeed extends Deed {
+export interface DrillDeed extends JournalOp {
   readonly found: Pick<RestoreDrill, 'snapshot' | 'cluster_id' | 'applied_index' | 'mounts' | 'policies'> | null;
 }
 
@@ -46,14 +46,14 @@ export interface Evidence {
   /** When it was collected, and by whom. */
   readonly collected: string;
   readonly collector: string;
-  readonly deploys: readonly Deed[];
-  readonly ceremonies: readonly Deed[];
+  readonly deploys: readonly JournalOp[];
+  readonly ceremonies: readonly JournalOp[];
   readonly restore_drills: readonly DrillDeed[];
   /** Certificates and keys that were renewed. */
-  readonly renewals: readonly Deed[];
+  readonly renewals: readonly JournalOp[];
   readonly losses: readonly Loss[];
   /** All other operations. */
-  readonly others: readonly Deed[];
+  readonly others: readonly JournalOp[];
   /** What this record cannot tell. */
   readonly missing: readonly string[];
 }
@@ -79,8 +79,8 @@ export function evidenceOf(
   { environment, year, collector, now }: { environment: string; year: number; collector: string; now: Date },
 ): Evidence {
   const isOfYear = (when: string) => new Date(when).getUTCFullYear() === year;
-  const deeds = records.operations.map(deedOf).filter(({ began }) => isOfYear(began));
-  const of = (kinds: readonly string[]) => deeds.filter(({ kind }) => kinds.includes(kind));
+  const operations = records.operations.map(deedOf).filter(({ began }) => isOfYear(began));
+  const of = (kinds: readonly string[]) => operations.filter(({ kind }) => kinds.includes(kind));
   const known = [...DEPLOYS, ...CEREMONIES, ...RENEWALS, DRILL];
   return {
     schema: 1,
@@ -90,15 +90,15 @@ export function evidenceOf(
     collector,
     deploys: of(DEPLOYS),
     ceremonies: of(CEREMONIES),
-    restore_drills: of([DRILL]).map((deed) => ({ ...deed, found: foundBy(deed, records.drills) })),
+    restore_drills: of([DRILL]).map((operation) => ({ ...operation, found: foundBy(operation, records.drills) })),
     renewals: of(RENEWALS),
     losses: lossesOf(records).filter(({ lost, whole }) => isOfYear(lost) || (whole !== null && isOfYear(whole))),
-    others: deeds.filter(({ kind }) => !known.includes(kind)),
+    others: operations.filter(({ kind }) => !known.includes(kind)),
     missing: missingIn(records, year, now),
   };
 }
 
-function deedOf(entries: readonly JournalEntry[]): Deed {
+function deedOf(entries: readonly JournalEntry[]): JournalOp {
   const [first] = entries;
   if (first === undefined) throw new Error('an operation has at least one entry');
   const end = entries.findLast(({ step, state }) => step === WHOLE && state !== 'started');
@@ -116,7 +116,7 @@ function deedOf(entries: readonly JournalEntry[]): Deed {
 }
 
 /** The result of a drill is kept at its end, while its operation runs. */
-function foundBy({ began, ended }: Deed, drills: readonly RestoreDrill[]): DrillDeed['found'] {
+function foundBy({ began, ended }: JournalOp, drills: readonly RestoreDrill[]): DrillDeed['found'] {
   const drill = drills.find(({ when }) => when >= began && ended !== null && when <= ended);
   if (drill === undefined) return null;
   const { snapshot, cluster_id, applied_index, mounts, policies } = drill;

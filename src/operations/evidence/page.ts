@@ -1,6 +1,6 @@
 import { escaped, figureList, htmlPage, tag } from '../../rollout-report/index.js';
 import { duration } from '../../schema/index.js';
-import type { Deed, DrillDeed, Evidence, Loss } from './evidence.js';
+import type { DrillDeed, Evidence, JournalOp, Loss } from './evidence.js';
 
 /**
  * The evidence as one self-contained page.
@@ -15,12 +15,12 @@ export function evidencePage(evidence: Evidence, fingerprint: string): string {
     tag('p', { class: 'meta' }, escaped(`Collected ${clock(collected)} by ${collector}. All times are UTC.`)),
     figures(evidence),
     section('Missing', evidence.missing, list(evidence.missing)),
-    section('Deploys', evidence.deploys, deeds(evidence.deploys)),
-    section('Ceremonies with key shares', evidence.ceremonies, deeds(evidence.ceremonies)),
+    section('Deploys', evidence.deploys, operations(evidence.deploys)),
+    section('Ceremonies with key shares', evidence.ceremonies, operations(evidence.ceremonies)),
     section('Restore drills', evidence.restore_drills, drills(evidence.restore_drills)),
-    section('Certificates and keys renewed', evidence.renewals, deeds(evidence.renewals)),
+    section('Certificates and keys renewed', evidence.renewals, operations(evidence.renewals)),
     section('Machines lost', evidence.losses, losses(evidence.losses)),
-    section('Other operations', evidence.others, deeds(evidence.others)),
+    section('Other operations', evidence.others, operations(evidence.others)),
     tag('h2', {}, 'Signature'),
     tag(
       'p',
@@ -68,10 +68,13 @@ function list(texts: readonly string[]): string {
 /** Columns of every operation; one more follows. */
 const NAMES = ['Began', 'Operation', 'By', 'Approved by', 'Outcome'];
 
-function deeds(all: readonly Deed[]): string {
+function operations(all: readonly JournalOp[]): string {
   return table(
     [...NAMES, 'Steps'],
-    all.map((deed) => ({ bad: deed.outcome === 'failed', cells: cellsOf(deed, deed.steps.join('; ')) })),
+    all.map((operation) => ({
+      bad: operation.outcome === 'failed',
+      cells: cellsOf(operation, operation.steps.join('; ')),
+    })),
   );
 }
 
@@ -89,8 +92,8 @@ function drills(all: readonly DrillDeed[]): string {
   );
 }
 
-function cellsOf(deed: Deed, last: string): readonly string[] {
-  const { began, ended, operation, who, approved, outcome, failure } = deed;
+function cellsOf(record: JournalOp, last: string): readonly string[] {
+  const { began, ended, operation, who, approved, outcome, failure } = record;
   const took = ended === null ? '' : ` after ${duration(Date.parse(ended) - Date.parse(began))}`;
   const ending = failure === null ? `${outcome}${took}` : `${outcome}${took}: ${failure}`;
   return [clock(began), operation, who, approved ?? 'none on record', ending, last];

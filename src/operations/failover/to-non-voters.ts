@@ -52,7 +52,7 @@ export interface TakenOver {
 }
 
 /** A failover that is about to begin, or one that an earlier run has begun. */
-type Course =
+type FailoverStart =
   | { readonly begun: TakeoverRecord; readonly planContext: PlanContext }
   | { readonly begun: null; readonly site: LostSite };
 
@@ -61,8 +61,11 @@ async function courseOf(context: JobContext, lost: readonly string[], interrupte
   const { opState } = planContext;
   const isEnding = interrupted.some((step) => isStep(step, { type: 'lead-alone', node: opState.takeover?.node ?? '' }));
   if (opState.takeover && (isTakingOver(opState) || (isEnding && opState.takeover.state === 'done')))
-    return { begun: opState.takeover, planContext } satisfies Course;
-  return { begun: null, site: lostSite(planContext, await statusesOf(context, planContext), lost) } satisfies Course;
+    return { begun: opState.takeover, planContext } satisfies FailoverStart;
+  return {
+    begun: null,
+    site: lostSite(planContext, await statusesOf(context, planContext), lost),
+  } satisfies FailoverStart;
 }
 
 /** The non-voters' word on a leader counts only a few seconds after it fell silent. */

@@ -16,7 +16,7 @@ const HEALTH_MS = 2_000;
 /** Health code of a standby without a leader: it was cut off, or does not know the newly elected leader yet. */
 const CUT_OFF = 474;
 
-interface Sight {
+interface CheckInput {
   readonly machine: MachineView;
   readonly active: boolean;
   /** Null when unknown: no answer in time, or a standby without a leader. */
@@ -74,7 +74,7 @@ export class MembershipWatch {
     this.#note({ at, leader: active?.id ?? null, nodes: this.#nodes(sights, before) });
   }
 
-  async #sight(machine: MachineView): Promise<Sight> {
+  async #sight(machine: MachineView): Promise<CheckInput> {
     const unseen = { machine, active: false, version: null };
     if (machine.state === 'unknown' || this.#hasLeft(machine.id)) return { ...unseen, live: null };
     try {
@@ -100,7 +100,7 @@ export class MembershipWatch {
   }
 
   /** A node that seems down while its vote changes may be down only before or only after the change: unknown. */
-  #nodes(sights: readonly Sight[], before: Servers): NodeSighting[] {
+  #nodes(sights: readonly CheckInput[], before: Servers): NodeSighting[] {
     const gone = this.#servers.filter(({ node_id }) => !sights.some(({ machine }) => machine.id === node_id));
     return [
       ...sights.map(({ machine: { id }, live, version }) => {

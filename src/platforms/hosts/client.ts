@@ -22,7 +22,7 @@ import { type Faults, type Hosting, type ListedMachine, noMachine, type Platform
 import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
-import { listens, Sightings } from './reachability.js';
+import { listens, ReachabilityCache } from './reachability.js';
 import { isAbsent, Servers } from './servers.js';
 import { Tunnels } from './tunnels.js';
 
@@ -47,7 +47,7 @@ export class HostsClient implements PlatformClient {
   readonly #tunnels: Tunnels;
   readonly #refusals = new Map<string, Problem>();
   readonly #pool = new SshPool();
-  readonly #sightings = new Sightings();
+  readonly #sightings = new ReachabilityCache();
 
   constructor(
     private readonly owner: ClientOwner,

@@ -1,5 +1,5 @@
 import { OpStateStore } from '../../cluster/index.js';
-import { assertHostFit, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
+import { assertHostReady, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
@@ -49,7 +49,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     const seedData = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
     const identity = identityDocument.parse(seedData);
     const needs = { architecture: request.architecture, addresses: [address], port: identity.services?.port };
-    await assertHostFit(shell, needs, waits ? null : address);
+    await assertHostReady(shell, needs, waits ? null : address);
     const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);
     const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
     const phase = waits ? 'waiting' : 'started';

@@ -21,7 +21,7 @@ export async function listens(address: string): Promise<boolean> {
 }
 
 /** Shares polls that are in progress, and remembers those that found nothing out. */
-export class Sightings {
+export class ReachabilityCache {
   readonly #polls = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
 
   /** @param observe returns the state, and whether it is all that silence allows to say */

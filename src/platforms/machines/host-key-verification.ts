@@ -43,7 +43,7 @@ print(hmac.new(open("${BOOTSTRAP_TOKEN_FILE}", "rb").read(), key.encode(), "sha2
 export const AFTER_CLOUD_INIT = 'cloud-init status --wait >/dev/null 2>&1 || true';
 
 /** What a deploy knows when it first meets a server. */
-export interface Meeting {
+export interface HostKeyCheck {
   readonly generation: Generation;
   readonly address: string;
   /** Private key of the operator. */
@@ -63,7 +63,7 @@ export interface Meeting {
  * @throws QuorateError `QRT-NOT-VOUCHED` when another server answers; `QRT-MACHINE-START` when none does;
  *   `QRT-CONSOLE-SILENT`
  */
-export async function verifiedHostKey(meeting: Meeting): Promise<string> {
+export async function verifiedHostKey(meeting: HostKeyCheck): Promise<string> {
   const { word } = meeting.generation;
   return word === null ? await shownKey(meeting) : await vouchedKey(meeting, word);
 }
@@ -72,7 +72,7 @@ export async function verifiedHostKey(meeting: Meeting): Promise<string> {
  * Somebody in between cannot pass the question on: he cannot log in to the server, and the server signs its own key,
  * not the one that he has shown.
  */
-async function vouchedKey(meeting: Meeting, word: string): Promise<string> {
+async function vouchedKey(meeting: HostKeyCheck, word: string): Promise<string> {
   const { address, privateKey, signal, generation } = meeting;
   const login = { host: address, user: SET_UP_USER, privateKey };
   const { session, hostKey } = await onceBooted(meeting, () => SshSession.stranger(login, signal));
@@ -95,12 +95,12 @@ async function vouchedKey(meeting: Meeting, word: string): Promise<string> {
   }
 }
 
-async function shownKey(meeting: Meeting): Promise<string> {
+async function shownKey(meeting: HostKeyCheck): Promise<string> {
   const { generation, console, signal, progress, deadlineMs = CONSOLE_MS, time = MONOTONIC } = meeting;
   const began = time.now();
   let minutes = 0;
   let reason = 'the stack has no consoleCommand any more';
-  const read = async (ask: NonNullable<Meeting['console']>) => {
+  const read = async (ask: NonNullable<HostKeyCheck['console']>) => {
     const answer = await ask(generation);
     reason = answer.failure ?? 'its console shows none';
     if (time.now() - began >= (minutes + 1) * PROGRESS_MS)
@@ -118,7 +118,7 @@ async function shownKey(meeting: Meeting): Promise<string> {
 }
 
 /** Logs in as soon as cloud-init has made the login. @throws QuorateError `QRT-HOST-KEY`, `QRT-MACHINE-START` */
-export async function onceBooted<T>(meeting: Meeting, connect: () => Promise<T>): Promise<T> {
+export async function onceBooted<T>(meeting: HostKeyCheck, connect: () => Promise<T>): Promise<T> {
   const { generation, address, signal, deadlineMs = BOOT_MS } = meeting;
   let last: unknown;
   const attempt = () =>

@@ -14,7 +14,7 @@ import type { ConfigOf, quorateGeneration, quorateStockMachine } from '../../sch
 import type { PlatformClient } from '../client.js';
 import type { ClientOwner } from '../platform.js';
 import { StockClient } from './client.js';
-import { AFTER_CLOUD_INIT, type Meeting, onceBooted, userData, verifiedHostKey } from './host-key-verification.js';
+import { AFTER_CLOUD_INIT, type HostKeyCheck, onceBooted, userData, verifiedHostKey } from './host-key-verification.js';
 import { SET_UP_USER } from './recipe.js';
 import { type Generation, Generations } from './records.js';
 import { assertAddress, assertFit, inspectServer } from './requirements.js';
@@ -108,7 +108,7 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: Setup
 
   progress(`wait for it on ${address}`);
   const { console, isClosed } = (await clientOf(owner)).provider;
-  const meeting: Meeting = { generation, address, privateKey, console, signal, progress };
+  const meeting: HostKeyCheck = { generation, address, privateKey, console, signal, progress };
   const hostKey = generation.host_key ?? (await verifiedHostKey(meeting));
   await records.change(id, { host_key: hostKey, word: null });
 

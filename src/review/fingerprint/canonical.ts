@@ -7,7 +7,7 @@ import { inOrder } from '../value/json.js';
 export const FINGERPRINT = 'qrf2:';
 
 /** The parts of a review that say what an apply would do. */
-export type Substance = Pick<Review, 'changes' | 'drift' | 'outputs' | 'deferred' | 'actions'>;
+export type PlanEffects = Pick<Review, 'changes' | 'drift' | 'outputs' | 'deferred' | 'actions'>;
 
 /** One thing that an apply would do, in a form that can be compared between two plans. */
 export interface CanonicalChange {
@@ -23,7 +23,7 @@ export interface CanonicalChange {
  * The entries contain masked values, so that nobody can try out secrets against a published fingerprint. They do not
  * contain the sentences that explain a change.
  */
-export function canonicalChanges(review: Substance): CanonicalChange[] {
+export function canonicalChanges(review: PlanEffects): CanonicalChange[] {
   const entries = [
     ...review.changes
       .filter(({ kind }) => kind !== 'no-op')

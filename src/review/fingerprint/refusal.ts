@@ -1,7 +1,7 @@
 import { listed } from '../mask/safe-text.js';
 import type { Approval, Finding, Review } from '../model.js';
 import { withSubject } from '../verdict/headline.js';
-import { canonicalChanges, FINGERPRINT, fingerprintOf, type Substance } from './canonical.js';
+import { canonicalChanges, FINGERPRINT, fingerprintOf, type PlanEffects } from './canonical.js';
 
 /**
  * Why an approval does not allow this plan to be applied, as lines for people; null when it does.
@@ -79,7 +79,7 @@ interface PlanDifference {
   readonly masked: readonly string[];
 }
 
-type Compared = Substance & { readonly approval?: Approval | null };
+type Compared = PlanEffects & { readonly approval?: Approval | null };
 
 /** Compares what was approved with what would be applied; empty lists when they do the same. */
 export function comparePlans(approved: Compared, planned: Compared): PlanDifference {
@@ -106,6 +106,6 @@ export function isApproved(approved: Review, planned: Review): boolean {
   return approved.environment === planned.environment && own === approved.fingerprint && own === planned.fingerprint;
 }
 
-function bodies(review: Substance): Map<string, string> {
+function bodies(review: PlanEffects): Map<string, string> {
   return new Map(canonicalChanges(review).map(({ key, body }) => [key, body()]));
 }

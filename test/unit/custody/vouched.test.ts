@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FileSigner, type Vouch, WorkingStore } from '../../../src/custody/index.js';
+import { FileSigner, type SignCa, WorkingStore } from '../../../src/custody/index.js';
 import { type CorporateAuthority, corporateAuthority } from '../../support/custody/corporate-authority.js';
 import { certificateRequest } from '../../support/custody/request.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
@@ -14,13 +14,13 @@ const IDENTITY = { machine_id: 'a-00000000', address: '127.1.2.3', cluster_name:
 
 describe('a server CA that an external CA certifies', () => {
   let dir: string;
-  const asks = ({ roots, sign: [file = '', ...args] }: CorporateAuthority): Vouch => {
+  const asks = ({ roots, sign: [file = '', ...args] }: CorporateAuthority): SignCa => {
     return async (request) => ({
       certificates: execFileSync(file, args, { input: request, encoding: 'utf8' }),
       roots: readFileSync(roots, 'utf8'),
     });
   };
-  const signerBy = (vouch: Vouch) => new FileSigner(new WorkingStore(new MemoryStore()), 'lab', Date.now, vouch);
+  const signerBy = (vouch: SignCa) => new FileSigner(new WorkingStore(new MemoryStore()), 'lab', Date.now, vouch);
   const verify = (certificates: string, roots: string) => {
     writeFileSync(path.join(dir, 'chain.pem'), certificates);
     const args = ['verify', '-CAfile', roots, '-untrusted', path.join(dir, 'chain.pem'), '-x509_strict'];

@@ -1,6 +1,6 @@
 import { list } from '../context.js';
 import { held, type Stage, waitFor } from '../decision.js';
-import { isRemovalConfirmed } from '../tally.js';
+import { isRemovalConfirmed } from '../quorum.js';
 
 /** Reads each removal back twice before the next one and before any machine stops: autopilot can undo it (law 2). */
 export const confirmRemovals: Stage = (ctx) => {

@@ -1,7 +1,7 @@
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, type DraftStep, held, type Stage, together, waitFor } from '../decision.js';
 import { isRollout } from '../rollout.js';
-import { type Outsider, outsiderState } from './non-member.js';
+import { type NonMember, outsiderState } from './non-member.js';
 import { unsealOrHold } from './unseal.js';
 
 /** The step that joins one node to the current leader. */
@@ -69,8 +69,8 @@ export function joinBatch({ capabilities }: PlanContext, nodes: readonly string[
   return capabilities.nonVoters ? nodes.slice(0, 1) : nodes;
 }
 
-function sort(ctx: PlanContext): Readonly<Record<Outsider, readonly string[]>> {
-  const sorted: Record<Outsider, string[]> = {
+function sort(ctx: PlanContext): Readonly<Record<NonMember, readonly string[]>> {
+  const sorted: Record<NonMember, string[]> = {
     unreachable: [],
     unconfigured: [],
     stopped: [],

@@ -1,7 +1,7 @@
 import type { PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
-import { canLoseVote } from '../tally.js';
+import { canLoseVote } from '../quorum.js';
 import { hasFault } from './wake.js';
 
 /**

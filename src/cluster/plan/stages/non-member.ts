@@ -3,7 +3,7 @@ import { nodeOf, type PlanContext, recordOf } from '../context.js';
 import { isDamaged } from './wake.js';
 
 /** State of a wanted node that is not a member yet. */
-export type Outsider =
+export type NonMember =
   | 'unreachable'
   | 'unconfigured'
   | 'stopped'
@@ -18,7 +18,7 @@ export type Outsider =
   | 'ready';
 
 /** Judges a node that is not in the configuration. */
-export function outsiderState(ctx: PlanContext, id: string): Outsider {
+export function outsiderState(ctx: PlanContext, id: string): NonMember {
   const node = nodeOf(ctx, id);
   const { report } = node;
   if (report === null) return 'unreachable';

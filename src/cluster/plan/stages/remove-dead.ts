@@ -1,7 +1,7 @@
 import { nodeOf, type PlanContext } from '../context.js';
 import { type Stage, step } from '../decision.js';
 import { isProvenDead } from '../node-state.js';
-import { canLoseVote, keepsQuorumWithout } from '../tally.js';
+import { canLoseVote, keepsQuorumWithout } from '../quorum.js';
 import { confirmRemovals } from './confirm.js';
 import { isReadyToJoin } from './non-member.js';
 

@@ -1,7 +1,7 @@
 import { nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
-import { canLoseVote } from '../tally.js';
+import { canLoseVote } from '../quorum.js';
 import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
 import { RECONCILE_TIME } from './promote.js';
 

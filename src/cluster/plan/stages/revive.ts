@@ -1,8 +1,8 @@
 import { deployCommand } from '../../../schema/index.js';
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together } from '../decision.js';
+import { mayRejoin } from '../quorum.js';
 import { takesShares } from '../seal-change.js';
-import { mayRejoin } from '../tally.js';
 import { configureFallen, startFallen } from './configuration.js';
 import { renewHold } from './hold.js';
 import { unsealOrHold } from './unseal.js';

@@ -5,8 +5,8 @@ import { type Decision, held, type Stage, step } from '../decision.js';
 import { isPastReturn, leastToGoBackTo } from '../downgrade.js';
 import { findingOf, findingsOf } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
+import { keepsQuorumWithout } from '../quorum.js';
 import { isRollout } from '../rollout.js';
-import { keepsQuorumWithout } from '../tally.js';
 import { confirmRemovals } from './confirm.js';
 
 /** Holds the plan when an operator's rollback has become impossible: the operator did not agree to go forward. */

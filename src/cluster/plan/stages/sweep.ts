@@ -1,6 +1,6 @@
 import { list } from '../context.js';
 import { held, type Stage, together, waitFor } from '../decision.js';
-import { mayStop } from '../tally.js';
+import { mayStop } from '../quorum.js';
 
 /** Stops and wipes machines that are in no Terraform state, once it is certain that they are not members. */
 export const sweepOrphans: Stage = (ctx) => {

@@ -27,7 +27,7 @@ export interface Ec2Context {
   readonly progress: (line: string) => void;
 }
 
-export interface BuilderWish extends Ec2Context {
+export interface BuilderSpec extends Ec2Context {
   readonly digest: string;
   /** Unique name of this bake. */
   readonly run: string;
@@ -52,18 +52,18 @@ const NO_CAPACITY = ['InsufficientInstanceCapacity', 'InsufficientHostCapacity']
  * Starts the only builder for this image. Runs that bake the same digest at the same time send the same client token,
  * and EC2 gives the builder to one of them. The others wait for its image, and start a builder if it ends without one.
  */
-export async function startBuilder(wish: BuilderWish): Promise<Ec2Instance | Ec2Image> {
+export async function startBuilder(request: BuilderSpec): Promise<Ec2Instance | Ec2Image> {
   for (let generation = 0; ; generation += 1) {
-    const started = await launch(wish, generation);
+    const started = await launch(request, generation);
     if (started !== 'taken') return started;
-    const image = await othersImage(wish);
+    const image = await othersImage(request);
     if (image) return image;
   }
 }
 
 /** Terminates the builders of a run, and waits until EC2 reports them as terminated. */
 export async function removeBuilders(
-  { ec2, time }: Pick<BuilderWish, 'ec2' | 'time'>,
+  { ec2, time }: Pick<BuilderSpec, 'ec2' | 'time'>,
   run: string,
   launched: 'for sure' | 'perhaps',
 ): Promise<void> {
@@ -83,7 +83,7 @@ export async function removeBuilders(
 }
 
 /** Terminates the builders of any image whose lease has expired. Returns their ids. */
-export async function sweepBuilders({ ec2, time }: Pick<BuilderWish, 'ec2' | 'time'>): Promise<string[]> {
+export async function sweepBuilders({ ec2, time }: Pick<BuilderSpec, 'ec2' | 'time'>): Promise<string[]> {
   const builders = await ec2.instancesTagged({ [BUILDER_TAG]: '*' });
   const abandoned = builders.filter(({ state, tags }) => ALIVE.includes(state) && isExpired(tags, time.now()));
   for (const { id } of abandoned) await ec2.terminate(id);
@@ -96,15 +96,15 @@ export async function removeBuildersOf(ec2: Ec2, digest: string): Promise<void> 
   for (const { id } of builders.filter(({ state }) => ALIVE.includes(state))) await ec2.terminate(id);
 }
 
-async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instance | 'taken'> {
-  const { ec2, time, signal, digest, run, location, base, progress } = wish;
+async function launch(params: BuilderSpec, generation: number): Promise<Ec2Instance | 'taken'> {
+  const { ec2, time, signal, digest, run, location, base, progress } = params;
   const request = {
     ...location,
     clientToken: hexSha256(`${digest} ${base.id} ${generation}`),
     imageId: base.id,
     rootDevice: base.rootDevice,
     rootSize: Math.max(ROOT_SIZE, base.rootSize),
-    userData: wish.userData,
+    userData: params.userData,
     tags: { ...location.tags, ...builderTags(digest, run, time.now()) },
   };
   let refusal: unknown;
@@ -129,8 +129,8 @@ async function launch(wish: BuilderWish, generation: number): Promise<Ec2Instanc
 }
 
 /** Waits for the run that has the builder. Returns its image, or undefined when no builder for this image is left. */
-async function othersImage(wish: BuilderWish): Promise<Ec2Image | undefined> {
-  const { ec2, time, signal, digest, elsewhere, progress } = wish;
+async function othersImage(request: BuilderSpec): Promise<Ec2Image | undefined> {
+  const { ec2, time, signal, digest, elsewhere, progress } = request;
   const builders = async () => await ec2.instancesTagged({ [BUILDER_TAG]: digest });
   await waitUntil(async () => ((await builders()).length > 0 ? true : undefined), { ...CONSISTENT, time, signal });
   progress('another run bakes this image: waiting for it');

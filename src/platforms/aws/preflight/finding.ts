@@ -4,7 +4,7 @@ import type { AccountFinding, PreflightRequest } from '../../platform.js';
 export type { AccountFinding, PreflightRequest };
 
 /** Input of every check. */
-export interface Sight {
+export interface CheckInput {
   readonly request: PreflightRequest;
   readonly account: Account;
   readonly ec2: Ec2;
@@ -15,4 +15,4 @@ export interface Sight {
 }
 
 /** Checks one thing and changes nothing. */
-export type AccountCheck = (sight: Sight) => Promise<readonly AccountFinding[]>;
+export type AccountCheck = (input: CheckInput) => Promise<readonly AccountFinding[]>;

@@ -1,6 +1,6 @@
 import { openAccount, openEc2 } from '../../../cloud-clients/aws/index.js';
 import { reasonOf } from '../../../schema/index.js';
-import type { AccountCheck, AccountFinding, PreflightRequest, Sight } from './finding.js';
+import type { AccountCheck, AccountFinding, CheckInput, PreflightRequest } from './finding.js';
 import { checkNetworkQuota, checkQuota } from './quota.js';
 import { checkBase, checkLaunches, checkOffers, checkPermissions } from './zones.js';
 
@@ -78,9 +78,9 @@ const CHECKS: Readonly<Record<string, AccountCheck>> = {
 /** Finds what the account would not let a deploy do, before anything is created. A failed check is a warning. */
 export async function preflight(
   request: PreflightRequest,
-  open: () => Promise<Pick<Sight, 'account' | 'ec2'>> = () => opened(request.region),
+  open: () => Promise<Pick<CheckInput, 'account' | 'ec2'>> = () => opened(request.region),
 ): Promise<readonly AccountFinding[]> {
-  const observe = async (): Promise<Sight> => {
+  const observe = async (): Promise<CheckInput> => {
     const { account, ec2 } = await open();
     const tagged = await ec2.instancesTagged({ 'quorate:environment': request.environment });
     const there = tagged.filter(({ state, tags }) => state !== 'terminated' && tags['quorate:slot']);
@@ -88,11 +88,11 @@ export async function preflight(
     const missing = request.slots.filter((slot) => !wanted.some(({ tags }) => tags['quorate:slot'] === slot));
     return { request, account, ec2, missing, isFirst: there.length === 0 };
   };
-  const sight = await inTime(observe()).catch(unanswered('the existing machines'));
-  if ('code' in sight) return [sight];
+  const input = await inTime(observe()).catch(unanswered('the existing machines'));
+  if ('code' in input) return [input];
   const found = await Promise.all(
     Object.entries(CHECKS).map(([what, check]) =>
-      inTime(check(sight)).catch((error: unknown) => [unanswered(what)(error)]),
+      inTime(check(input)).catch((error: unknown) => [unanswered(what)(error)]),
     ),
   );
   return found.flat();

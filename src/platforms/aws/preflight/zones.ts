@@ -3,13 +3,13 @@ import { hasCode, USUAL_ARCHITECTURE } from '../../../schema/index.js';
 import { baseAmi, ON_EC2 } from '../image/base-ami.js';
 import { findOnEc2 } from '../image/images.js';
 import { debianAmi } from '../recipe.js';
-import type { AccountCheck, AccountFinding, Sight } from './finding.js';
+import type { AccountCheck, AccountFinding, CheckInput } from './finding.js';
 
 const DENIED = ['UnauthorizedOperation', 'AccessDenied', 'AccessDeniedException'];
 /** EC2's errors when it has no capacity, when a limit is exceeded, or when the zone does not have this type. */
 const NO_ROOM = /^(Insufficient\w+|VcpuLimitExceeded|InstanceLimitExceeded|Unsupported|MaxSpotInstanceCountExceeded)$/;
 
-const architectureOf = ({ architecture }: Sight['request']) => architecture ?? USUAL_ARCHITECTURE;
+const architectureOf = ({ architecture }: CheckInput['request']) => architecture ?? USUAL_ARCHITECTURE;
 
 /** Whether every zone that gets a machine offers the instance type. */
 export const checkOffers: AccountCheck = async ({ request, account, missing }) => {
@@ -100,11 +100,11 @@ export const checkPermissions: AccountCheck = async ({ request, account, isFirst
 };
 
 /** The tags that a stack gives to all that it makes. */
-function tagsOf({ tags, environment }: Sight['request']): Tags {
+function tagsOf({ tags, environment }: CheckInput['request']): Tags {
   return { ...tags, 'quorate:environment': environment };
 }
 
-function wantedZones({ slots, zones }: Sight['request'], missing: readonly string[]): readonly string[] {
+function wantedZones({ slots, zones }: CheckInput['request'], missing: readonly string[]): readonly string[] {
   return zones.filter((_, index) => missing.some((slot) => slots.indexOf(slot) % zones.length === index));
 }
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Node } from '../../../../src/agent/node.js';
 import { keepCopying } from '../../../../src/agent/snapshots/keep-copying.js';
 import { keepTaking } from '../../../../src/agent/snapshots/keep-taking.js';
-import type { Duty } from '../../../../src/agent/snapshots/schedule.js';
+import type { SnapshotJob } from '../../../../src/agent/snapshots/schedule.js';
 import type { SnapshotManifest } from '../../../../src/protocol/snapshots.js';
 import { type SnapshotCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { fakeNode } from '../../../support/agent/fake-node.js';
@@ -65,7 +65,7 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
   const { node } = fakeNode({}, beside ? { home: beside.node.home } : {});
   const dir = new SnapshotDir(node.home.snapshots);
   const state = { leads: beside === undefined, cut: false, room: Number.POSITIVE_INFINITY };
-  const duty: Duty = {
+  const duty: SnapshotJob = {
     configuration: CONFIGURATION,
     schedule: {
       every: MINUTE / 1000,
@@ -83,7 +83,7 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
     cluster: ORIGIN.cluster_id,
     copies: storage,
   };
-  const dutyOf = async () => (state.leads ? duty : null);
+  const jobOf = async () => (state.leads ? duty : null);
   const take = async () => {
     const whole = await archiveOf(Math.floor((Date.now() - BEGINNING) / 1000) + 1);
     const archive = state.cut ? interrupted(whole) : Readable.from([whole]);
@@ -91,8 +91,8 @@ function member(storage: Storage, beside?: { readonly node: Node }) {
     return await dir.keep(archive, { ...ORIGIN, kind: 'scheduled' });
   };
   const lacksRoom = async () => (await dir.list()).length > state.room;
-  keepTaking(node, { dutyOf, take, lacksRoom });
-  keepCopying(node, dutyOf);
+  keepTaking(node, { jobOf, take, lacksRoom });
+  keepCopying(node, jobOf);
   return { node, dir, state };
 }
 

@@ -8,7 +8,7 @@ import { Custody, Engine, Entry, HaCluster, Platform } from '../../../../src/ind
 import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
 import { temporaryDir } from '../../../support/lib/helpers.js';
 
-const LACKED = { lacks: 'only root can', fix: 'Be root.' };
+const MISSING = { problem: 'only root can', fix: 'Be root.' };
 
 function stackOn(platform: Platform) {
   const stack = new TerraformStack(Testing.app(), 'prod');
@@ -18,9 +18,9 @@ function stackOn(platform: Platform) {
 
 it('only warns without a stack, because nspawn machines are optional', async () => {
   const nothing = { project: await temporaryDir(), environment: null };
-  expect(await checkMachines(nothing, LACKED)).toMatchObject({
+  expect(await checkMachines(nothing, MISSING)).toMatchObject({
     result: 'warn',
-    message: LACKED.lacks,
+    message: MISSING.problem,
     fix: 'Be root.',
   });
   expect(await checkMachines(nothing, null)).toMatchObject({ result: 'ok' });
@@ -32,7 +32,7 @@ it.each([
   ['ok', Platform.hosts([{ address: '10.0.0.11' }])],
 ])('without root, says %s for a stack, by whether its deploy needs root', async (result, platform) => {
   const surroundings = { project: await temporaryDir(), environment: 'prod', configuration: stackOn(platform) };
-  expect((await checkMachines(surroundings, LACKED)).result).toBe(result);
+  expect((await checkMachines(surroundings, MISSING)).result).toBe(result);
 });
 
 describe('for containers on hosts, without root', () => {
@@ -57,7 +57,7 @@ describe('for containers on hosts, without root', () => {
     const about = { id: 'a-12345678', slot: 'a', zone: 'a', address: '10.0.0.21', host_key: '', pinned_at: '' };
     if (enrolled) await new MachineRegistry(store).add({ ...about, ...enrolled, claimed: true, released: false });
     if (hasImage) mkdirSync(imageDir(paths.images, digest), { recursive: true });
-    const found = await checkMachines({ project, environment: 'prod', configuration }, LACKED);
+    const found = await checkMachines({ project, environment: 'prod', configuration }, MISSING);
     expect(found).toMatchObject({ result, message: expect.stringContaining(message) });
   });
 });

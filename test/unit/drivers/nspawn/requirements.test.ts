@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { assertMachinesPossible, lackedForMachines } from '../../../../src/drivers/index.js';
+import { assertMachinesPossible, machineProblem } from '../../../../src/drivers/index.js';
 
 const ALL = ['ip', 'nft', 'mmdebstrap', 'mksquashfs', 'systemd-nspawn'];
 
@@ -14,22 +14,22 @@ function dirWith(...programs: readonly string[]): string {
 }
 
 it('names the Debian packages that are missing for real machines', () => {
-  expect(lackedForMachines([dirWith('ip', 'nft', 'mmdebstrap')], 0)).toEqual({
-    lacks: expect.stringContaining('systemd-nspawn, mksquashfs'),
+  expect(machineProblem([dirWith('ip', 'nft', 'mmdebstrap')], 0)).toEqual({
+    problem: expect.stringContaining('systemd-nspawn, mksquashfs'),
     fix: 'As root: apt-get install systemd-container squashfs-tools',
   });
 });
 
 it('says that only root can create real machines', () => {
   const all = [dirWith(...ALL)];
-  expect(lackedForMachines(all, 1000)).toMatchObject({ lacks: expect.stringContaining('root') });
-  expect(lackedForMachines(all, 0)).toBeNull();
+  expect(machineProblem(all, 1000)).toMatchObject({ problem: expect.stringContaining('root') });
+  expect(machineProblem(all, 0)).toBeNull();
 });
 
 it('refuses what would stop a deploy half-way, with the same fix', () => {
   expect(() => assertMachinesPossible(null)).not.toThrow();
-  const lacked = lackedForMachines([dirWith()], 0);
-  expect(() => assertMachinesPossible(lacked)).toThrow(
-    expect.objectContaining({ code: 'QRT-MACHINES-HERE', fix: lacked?.fix }),
+  const missing = machineProblem([dirWith()], 0);
+  expect(() => assertMachinesPossible(missing)).toThrow(
+    expect.objectContaining({ code: 'QRT-MACHINES-HERE', fix: missing?.fix }),
   );
 });

@@ -16,7 +16,7 @@ import { joiningProblem } from './joining.js';
 const FLOOR = 3;
 
 /** Voters, quorum and tolerance as they are. Before the membership can be read, the active node is the only voter. */
-export function tally(ctx: PlanContext): Quorum {
+export function countVotes(ctx: PlanContext): Quorum {
   const { voters, live, observed } = ctx;
   if (observed.cluster !== null && observed.cluster.membership === null) return { voters: 1, quorum: 1, tolerance: 0 };
   const hosts = voters.filter((id) => live.has(id)).map((id) => nodeOf(ctx, id).host);
@@ -24,7 +24,7 @@ export function tally(ctx: PlanContext): Quorum {
 }
 
 /** How many live voters law 1 demands once the Raft configuration has only `voters` voters. */
-function leastLive(ctx: PlanContext, voters: number): number {
+function minLive(ctx: PlanContext, voters: number): number {
   const { opState, desired } = ctx;
   const meant = Math.max(
     opState.peakVoters,
@@ -44,7 +44,7 @@ export function canLoseVote(ctx: PlanContext, id: string): boolean {
   const left = ctx.voters.filter((voter) => voter !== id);
   if (left.length === ctx.voters.length) return true;
   const alive = left.filter((voter) => ctx.live.has(voter)).length;
-  return alive >= leastLive(ctx, left.length);
+  return alive >= minLive(ctx, left.length);
 }
 
 /** Whether the live voters are a quorum of those that are left without this one, however few that may be. */

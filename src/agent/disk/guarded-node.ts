@@ -1,7 +1,7 @@
 import type { ProcessIdentity } from '../../lib/process-identity.js';
 
 /** The node whose disk is guarded, as its agent knew it last. */
-export interface Ward {
+export interface GuardedNode {
   /** Its engine; null where the machine's systemd runs it. */
   readonly engine: ProcessIdentity | null;
   readonly address: string;
