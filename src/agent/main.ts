@@ -194,7 +194,7 @@ function underSystemd(layout: MachineLayout): AgentRuntime {
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs FOLDER | prepare | await-key KEY | hardware | entry FOLDER | machine | services NAME\n',
+    'The node agent is started by its machine: agent.cjs DIR | prepare | await-key KEY | hardware | entry DIR | machine | services NAME\n',
   );
   process.exit(1);
 }

@@ -34,7 +34,7 @@ export function evidenceCommand(io: CommandIO = processIO): Command {
     .option('--year <year>', 'year (UTC)', yearOf)
     .enablePositionalOptions()
     .addCommand(verifyCommand(io))
-    .option('--out <folder>', 'directory for the signed page and its data')
+    .option('--out <dir>', 'directory for the signed page and its data')
     .option('--json', 'print the data as JSON', false)
     .addHelpText('after', HELP)
     .action((name: string, { year, out, json }: Options, command: Command) => {

@@ -98,7 +98,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
 async function isConfirmed({ interactive, note }: CommandIO, changes: readonly string[]): Promise<boolean> {
   if (!interactive || changes.length === 0) return true;
   note(changes.join('\n'));
-  const answer = await ask('Go on? [Y/n] ');
+  const answer = await ask('Continue? [Y/n] ');
   if (answer !== null && !/^n/i.test(answer)) return true;
   note('Nothing was written.');
   return false;

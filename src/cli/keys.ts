@@ -92,11 +92,11 @@ function noKeys(name: string): QuorateError {
   );
 }
 
-/** `quorate keys export ENV --to FOLDER [--new]` */
+/** `quorate keys export ENV --to DIR [--new]` */
 function exportCommand(io: CommandIO): Command {
   const command = environmentCommand('export')
     .description('write the encrypted shares to files, one for each holder, for `gpg --decrypt`')
-    .requiredOption('--to <folder>', 'directory for the files')
+    .requiredOption('--to <dir>', 'directory for the files')
     .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>

@@ -20,7 +20,7 @@ export function monitorCommand(io: CommandIO = processIO): Command {
     .description(
       'write a scrape configuration and alerts for Prometheus, and a dashboard for Grafana. Operations keep the list of machines in that directory up to date',
     )
-    .requiredOption('--out <folder>', 'directory for the files; existing ones are replaced')
+    .requiredOption('--out <dir>', 'directory for the files; existing ones are replaced')
     .option(
       '--manual <url>',
       'URL at which your team reads the docs directory; alerts link to its guides (default: its path in the project)',

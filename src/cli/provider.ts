@@ -21,7 +21,7 @@ export function providerCommand(io: CommandIO = processIO): Command {
 function installCommand(io: CommandIO): Command {
   const command = new Command('install')
     .description('install the provider where Terraform and OpenTofu find it')
-    .option('--to <folder>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
+    .option('--to <dir>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
     .action(({ to }: { to?: string }) =>
       runOrFail(io, async () => {
         const { version, plugins, dirs } = installProvider(
@@ -59,7 +59,7 @@ function exportCommand(io: CommandIO): Command {
   const command = new Command('export')
     .description('write a stack as a Terraform configuration (HCL) that uses the same state, without CDKTF')
     .argument('<environment>', 'stack of the project, for example lab')
-    .argument('<folder>', 'new directory for the module')
+    .argument('<dir>', 'new directory for the module')
     .action((name: string, dir: string) =>
       runOrFail(io, async () => {
         const target = resolve(io.cwd, dir);

@@ -80,7 +80,7 @@ export function reviewCommand(): Command {
     )
     .option('--pull-request <number>', 'pull request to post to (default: from the event)', pullRequestNumber)
     .option('--report-url <url>', 'address of the whole report (default: the page of the workflow run)')
-    .option('--artifact <folder>', 'directory for the comment when the job may not post it', 'quorate-review')
+    .option('--artifact <dir>', 'directory for the comment when the job may not post it', 'quorate-review')
     .addHelpText('after', HELP)
     .action(async (plans: string[], options: Options) => {
       try {

@@ -73,7 +73,7 @@ function escrowCommand(io: CommandIO, input: ShareInput): Command {
       kind: 'snapshot-escrow',
       prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
       render: (manifest) =>
-        `${renderSnapshot(manifest)}\nkeep it apart from the key service: quorate snapshot pull ${name} ${manifest.id} --to FOLDER`,
+        `${renderSnapshot(manifest)}\nkeep it apart from the key service: quorate snapshot pull ${name} ${manifest.id} --to DIR`,
     }),
   );
 }
@@ -197,11 +197,11 @@ function verifyCommand(io: CommandIO): Command {
   }).argument('[snapshot]', `${WHICH}; default: all`);
 }
 
-/** `quorate snapshot pull ENV ID --to FOLDER` */
+/** `quorate snapshot pull ENV ID --to DIR` */
 function pullCommand(io: CommandIO): Command {
   const command = new Command('pull')
     .description('copy a snapshot and its manifest to a directory, and verify the copy')
-    .requiredOption('--to <folder>', 'directory for the copy');
+    .requiredOption('--to <dir>', 'directory for the copy');
   return reading(io, command, async (access, { json, to = '.' }, id = 'latest') => {
     const dir = new SnapshotDir(resolve(io.cwd, to));
     const kept = await readStored(access, id, (found) => copyStored(access, found, dir));

@@ -66,7 +66,7 @@ export class Custody {
   }
 }
 
-const FIX = "Expected an armored public key; shareHolders('FOLDER') reads files of any form";
+const FIX = "Expected an armored public key; shareHolders('DIR') reads files of any form";
 
 /** Finds obvious faults. The first deploy tries every key before it creates anything. */
 function faultOf(key: string): string | undefined {

@@ -63,7 +63,7 @@ export class Snapshots {
       throw new Error(`Snapshots.keep takes whole numbers from 0 to ${MOST}, received ${name}: ${count}`);
     }
     if (hourly + daily + weekly === 0) {
-      throw new Error('Snapshots.keep was told to keep none: give hourly, daily or weekly a number above 0');
+      throw new Error('Snapshots.keep would keep none: give hourly, daily or weekly a number above 0');
     }
     return new Snapshots(this.period, { hourly, daily, weekly }, this.storage);
   }

@@ -20,7 +20,7 @@ export const MIRROR_FIX =
 export function mirrorObstacle(environment: Variables): string | null {
   const file = obstructingFile(environment);
   if (file === null) return null;
-  return `${file} has a provider_installation block, which keeps Terraform from looking for providers beside the stack. ${MIRROR_FIX}`;
+  return `${file} has a provider_installation block, which keeps Terraform from looking for providers next to the stack. ${MIRROR_FIX}`;
 }
 
 /**

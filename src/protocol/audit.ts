@@ -6,12 +6,12 @@ const DESTINATION =
 
 /** How a node ships its audit log. Nothing of it is secret. */
 export const auditShipping = z.object({
-  /** `file:///folder`, `tcp://host:port`, `tls://host:port`, `unix:///socket` or `s3://bucket/prefix/?region=region`. */
+  /** `file:///directory`, `tcp://host:port`, `tls://host:port`, `unix:///socket` or `s3://bucket/prefix/?region=region`. */
   ship_to: z
     .string()
     .regex(
       DESTINATION,
-      'expected file:///folder, tcp://host:port, tls://host:port, unix:///socket or s3://bucket/prefix/?region=region',
+      'expected file:///directory, tcp://host:port, tls://host:port, unix:///socket or s3://bucket/prefix/?region=region',
     ),
   /**
    * File with the CAs of a `tls` server, as an absolute path on the machines; null for those that Node trusts.

@@ -77,7 +77,7 @@ describe('the only holder of a cluster with the peer seal', () => {
     expect(await type(`npx quorate keys decrypt --file shares/*.pgp | ${verify}`)).toContain(
       'verified: the seal shares',
     );
-    expect(await type('npx quorate status ENV')).toMatch(/^recovery risks: store only on this computer; /m);
+    expect(await type('npx quorate status ENV')).toMatch(/^recovery risks: store only on this workstation; /m);
   });
 
   test('is told the same by login', async () => {

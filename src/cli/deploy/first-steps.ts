@@ -63,7 +63,7 @@ function clientAddresses(spec: ClusterSpec): readonly string[] {
 
 function sharing(name: string, what: string): readonly string[] {
   return [
-    `\nThe ${what} of ${name} exists only on this computer. Share it (node_modules/quorate/docs/guides/team.md):`,
+    `\nThe ${what} of ${name} exists only on this workstation. Share it (node_modules/quorate/docs/guides/team.md):`,
     `  npx quorate store move ${name} --ssh HOST:/PATH    # or --bucket BUCKET --state-bucket BUCKET`,
   ];
 }

@@ -35,7 +35,7 @@ function findingsOf({ scenarios, risks }: Recovery): readonly Finding[] {
     ({ lost, at_risk, outcome }): Finding => ({ ...ok(CHECKS[lost], outcome), result: at_risk ? 'warn' : 'ok' }),
   );
   return [
-    ...(answers.length > 0 ? answers : [ok('recovery', 'this is a lab: it is lost with this computer')]),
+    ...(answers.length > 0 ? answers : [ok('recovery', 'this is a lab: it is lost with this workstation')]),
     ...risks.map(({ message, fix }) => warn('recovery risk', message, fix)),
   ];
 }

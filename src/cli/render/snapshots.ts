@@ -74,7 +74,7 @@ export function renderVerdicts(verdicts: readonly SnapshotVerdict[], paint: Pain
   if (verdicts.length === 0) return NONE;
   return verdicts
     .map(({ id, problem }) =>
-      problem === null ? `${id} ${paint('green', 'whole')}` : `${id} ${paint('red', problem)}`,
+      problem === null ? `${id} ${paint('green', 'intact')}` : `${id} ${paint('red', problem)}`,
     )
     .join('\n');
 }

@@ -35,7 +35,7 @@ function log(event: string, fields: object): void {
 
 const home = process.argv[2];
 if (!home) {
-  process.stderr.write('The load balancer is started by its environment: balancer.mjs FOLDER [spread]\n');
+  process.stderr.write('The load balancer is started by its environment: balancer.mjs DIR [spread]\n');
   process.exit(1);
 }
 await main(home);

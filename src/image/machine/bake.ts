@@ -109,7 +109,7 @@ class Bake {
     return [
       { name: 'get base, Node and engine', run: (signal) => this.collect(signal) },
       {
-        name: 'make room',
+        name: 'free disk space',
         run: async () => void (await mkdir(home, { recursive: true })),
         undo: () => rm(this.draft, { recursive: true, force: true }),
       },

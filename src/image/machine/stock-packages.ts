@@ -39,7 +39,7 @@ export async function missingPackages(
 for name in ${names.join(' ')}; do
   [ "$(dpkg-query -W -f='\${db:Status-Status}' "$name" 2>/dev/null)" = installed ] || echo "$name"
 done`;
-  return (await runOn(session, 'list what it lacks', script, signal)).split(/\s+/).filter(Boolean);
+  return (await runOn(session, 'list missing packages', script, signal)).split(/\s+/).filter(Boolean);
 }
 
 /**

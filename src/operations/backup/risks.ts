@@ -5,7 +5,7 @@ import { type BackupRecord, needsKeyService } from './records.js';
 export interface RecoveryInputs {
   readonly name: string;
   readonly seal: string;
-  /** Which parts exist only on this computer. */
+  /** Which parts exist only on this workstation. */
   readonly local: { readonly machines: boolean; readonly store: boolean; readonly state: boolean };
   /** Whether the private key of all shares is in the store. */
   readonly isLabCustody: boolean;
@@ -89,11 +89,11 @@ function copyRisk({ name, copies, pulled, every }: RecoveryInputs, now: number):
 
 function storeRisk({ name, local }: RecoveryInputs): Risk | null {
   const fix = `Move it to a server outside the cluster, or to buckets (${GUIDES}/team.md):\n\`npx quorate store move ${name} --ssh HOST:/PATH\``;
-  if (local.store) return { id: 'local-store', message: 'store only on this computer', fix };
+  if (local.store) return { id: 'local-store', message: 'store only on this workstation', fix };
   if (!local.state) return null;
   return {
     id: 'local-state',
-    message: 'Terraform state only on this computer',
+    message: 'Terraform state only on this workstation',
     fix: `Repeat \`npx quorate store move ${name}\` with --state-bucket or --ssh (${GUIDES}/team.md).`,
   };
 }
@@ -118,7 +118,7 @@ function exportRisk({ name, isExported, isLabCustody }: RecoveryInputs): Risk | 
   return {
     id: 'shares-not-exported',
     message: 'shares not exported',
-    fix: `Run \`npx quorate keys export ${name} --to DIR\` with a new directory. Each holder keeps their files off this computer.`,
+    fix: `Run \`npx quorate keys export ${name} --to DIR\` with a new directory. Each holder keeps their files off this workstation.`,
   };
 }
 

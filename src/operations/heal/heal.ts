@@ -121,7 +121,7 @@ async function repairMembers(
     throw new QuorateError(
       'QRT-HEAL-MORE',
       `settings of the engine were changed manually, and a repair would revert them: ${differences.join('; ')}`,
-      `Deploy from the project, where you see the whole plan: ${deployCommand(environment.name)}.`,
+      `Deploy from the project, where you see the full plan: ${deployCommand(environment.name)}.`,
     );
   }
   return (await runOperation(environment, spec, 'heal', repairJob, run)).repaired;

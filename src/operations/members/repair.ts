@@ -58,6 +58,6 @@ async function neededRepair(context: JobContext): Promise<string | null> {
   throw new QuorateError(
     'QRT-HEAL-MORE',
     `a deploy of ${desired.environment} would do more than repair: ${describeStep(other.step)}, because ${other.reason}`,
-    `Deploy from the project, where you see the whole plan: ${deployCommand(desired.environment)}.`,
+    `Deploy from the project, where you see the full plan: ${deployCommand(desired.environment)}.`,
   );
 }

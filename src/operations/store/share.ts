@@ -119,13 +119,13 @@ function leftHere({ projectDir, name, stack, stateTo }: Sharing, hasMoved: boole
   );
   const notes = others.map(
     (file) =>
-      `.quorate/${name}/${file}, the state of another stack, stays on this computer. Give that stack a remote backend.`,
+      `.quorate/${name}/${file}, the state of another stack, stays on this workstation. Give that stack a remote backend.`,
   );
   if (hasMoved || stack?.state === 'shared') return notes;
   if (typeof stack?.state === 'object') {
     return [
       ...notes,
-      `The Terraform state of ${name} exists only on this computer. To share it, use --ssh or --state-bucket.`,
+      `The Terraform state of ${name} exists only on this workstation. To share it, use --ssh or --state-bucket.`,
     ];
   }
   return stateTo ? [...notes, "The Terraform state stays in its configuration's backend."] : notes;

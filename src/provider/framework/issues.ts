@@ -20,7 +20,7 @@ export function issuesOf(
       const detail = [
         `Expected: ${expectation(issue)}`,
         `Received: ${show(valueAt(value, issue.path))}`,
-        `Cure: ${attribute.fix ?? `give \`${where}\` such a value in the configuration.`}`,
+        `Fix: ${attribute.fix ?? `give \`${where}\` such a value in the configuration.`}`,
       ].join('\n');
       return diagnostic('ERROR', `${where} is not valid`, detail, steps);
     });

@@ -85,7 +85,7 @@ function importOf({ change: { importing } }: ResourceChange, masker: Masker): Sa
 const WORDS: Readonly<Record<string, SafeText>> = {
   replace_because_tainted: say`it is tainted: its creation failed or someone marked it`,
   replace_by_request: say`the plan was asked to replace it (-replace)`,
-  replace_by_triggers: say`something it is told to follow changes (replace_triggered_by)`,
+  replace_by_triggers: say`one of its triggers changes (replace_triggered_by)`,
   delete_because_no_resource_config: say`it is no longer in the configuration`,
   delete_because_wrong_repetition: say`its count or for_each was added, removed or exchanged`,
   delete_because_count_index: say`its index is beyond the new count`,

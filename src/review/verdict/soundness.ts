@@ -24,8 +24,8 @@ export function soundnessFindings({ plan, items, fleets, deferred, refreshed }: 
   if (plan.errored === true) {
     drafts.push({
       code: 'QRV-PLAN-ERRORED',
-      title: say`planning failed, so this plan is not whole`,
-      fix: say`Read the errors of the plan, cure them, and plan again.`,
+      title: say`planning failed, so this plan is incomplete`,
+      fix: say`Read the errors of the plan, fix them, and plan again.`,
     });
   }
   if (deferred.length > 0 || (plan.complete === false && plan.errored !== true)) {

@@ -22,7 +22,7 @@ export const quoratePreflight = resourceSchema(
     base_image_id: optional(z.string(), {
       description: "AMI from which a missing image is baked, instead of Debian's own.",
     }),
-    slots: required(z.array(z.string()), { description: 'One machine each, spread over the zones in turn.' }),
+    slots: required(z.array(z.string()), { description: 'One machine each, spread evenly over the zones.' }),
     zones: required(z.array(z.string()), { description: 'Zones of the machines.' }),
     subnet_ids: required(z.array(z.string()), { description: 'One per zone.' }),
     own_network: required(z.boolean(), { description: 'Whether the network is created by the first deploy.' }),

@@ -28,12 +28,12 @@ export function firstDeploy(scenario: Scenario): void {
     expect(printed).toMatch(/^prod: first deploy of openbao .*servers: .*seal: peers/ms);
     expect(/^Review of .*?^fingerprint /ms.exec(printed)?.[0].split('\n').length, printed).toBeLessThanOrEqual(30);
     await team.logIn(printed);
-    expect(printed).toMatch(/only on this computer.*quorate store move/s);
+    expect(printed).toMatch(/only on this workstation.*quorate store move/s);
     expect(await (await team.admin()).read('auth/token/lookup-self')).toMatchObject({ policies: ['root'] });
     for (const { address } of team.servers) expect(printed).toContain(`  https://${address}:8200`);
     const status = await team.succeeds(team.lab, 'status');
     expect(status).toMatch(/^prod: healthy, openbao .*, seal peers.*\n.*3 voters/);
-    expect(status).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only on this computer/m);
+    expect(status).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only on this workstation/m);
     expect(await team.succeeds(team.lab, 'env')).toContain(`VAULT_ADDR='https://${team.servers[0].address}:8200'`);
   });
 

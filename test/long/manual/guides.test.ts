@@ -17,7 +17,7 @@ beforeAll(async () => {
   Object.assign(reader.fill, {
     ENV: 'prod',
     'diff lab': 'diff prod',
-    FOLDER: 'safe',
+    DIR: 'safe',
     2026: `${new Date().getUTCFullYear()}`,
   });
 });

@@ -50,10 +50,10 @@ describe('planning', () => {
     const { exitCode, text } = await project.terraform('plan');
     expect(exitCode).toBe(1);
     expect(text).toContain('with quorate_thing.thing["a"]');
-    expect(text).toContain('Expected: a name is lower-case letters Received: "a-1" Cure: Rename the thing.');
+    expect(text).toContain('Expected: a name is lower-case letters Received: "a-1" Fix: Rename the thing.');
     project.settings({ names: ['a', 'b'] });
     await project.prepare();
-    expect((await project.terraform('plan')).text).toContain('Received: 2 Cure: add or remove one.');
+    expect((await project.terraform('plan')).text).toContain('Received: 2 Fix: add or remove one.');
   });
 
   it('refuses to destroy a protected object before anything is destroyed', async () => {

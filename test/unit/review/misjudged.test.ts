@@ -50,7 +50,7 @@ const ANSWERS: Readonly<Record<string, Answer>> = {
   },
   'azure-resource-group-destroyed': {
     codes: ['QRV-DATA-DESTROYED'],
-    texts: ['everything in it is deleted', 'warehouse is created anew', 'moved block'],
+    texts: ['everything in it is deleted', 'warehouse is recreated', 'moved block'],
   },
   'azure-role-by-id-unreadable': {
     codes: ['QRV-IAM-ATTACHED'],

@@ -49,7 +49,7 @@ function read(file: string): Buffer | null {
 
 const dir = process.argv[2];
 if (!dir) {
-  process.stderr.write('The metadata service is started by its environment: metadata.mjs FOLDER\n');
+  process.stderr.write('The metadata service is started by its environment: metadata.mjs DIR\n');
   process.exit(1);
 }
 serve(dir);

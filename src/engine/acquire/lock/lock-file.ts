@@ -22,7 +22,7 @@ export type VendorArtefact = z.infer<typeof vendorArtefact>;
  */
 const goModuleArtefact = z.object({
   source: z.literal('go-module'),
-  folder: z.string().regex(/^[\w.-]+$/, 'a recipe is a directory beside the lock file'),
+  folder: z.string().regex(/^[\w.-]+$/, 'a recipe is a directory next to the lock file'),
   toolchain: z.string().regex(/^go\d+\.\d+\.\d+$/, 'a toolchain is named like go1.26.8'),
   sha256,
 });

@@ -46,7 +46,7 @@ async function bakeAnew(bake: Ec2Bake, digest: string, time: Time): Promise<Ec2I
   const draft = await draftOf(join(images, digest.slice(-16)));
   const baker = new BuilderBake({ ...bake, time }, digest, draft);
   const room = {
-    name: 'make room',
+    name: 'free disk space',
     run: async () => void (await mkdir(draft, { recursive: true })),
     undo: () => rm(draft, { recursive: true, force: true }),
   };

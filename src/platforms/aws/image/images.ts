@@ -44,7 +44,7 @@ export async function available({ ec2, time, signal, progress }: Ec2Context, id:
       const minutes = Math.floor((time.now() - began) / 60_000);
       if (minutes >= reported + 5) {
         reported = minutes;
-        progress(`${id} is ${image?.state ?? 'not told of'} after ${minutes} minutes`);
+        progress(`${id} is ${image?.state ?? 'not listed'} after ${minutes} minutes`);
       }
       return image?.state === 'available' || image?.state === 'failed' ? image : undefined;
     },

@@ -64,13 +64,13 @@ function nameIn({ raw: { type, change, address } }: Reviewed): string {
 /** An object with the same name is created in its place: the block was probably only renamed. */
 function movedBlock(old: Reviewed, { change }: Reviewed, masker: Masker): SafeText {
   const [name = ''] = nameIn(old).split(' ').slice(1);
-  return say`${masker.text(name)} is created anew as ${change.address}. If only its block was renamed, add a moved block from ${old.change.address} to ${change.address}, and nothing is destroyed.`;
+  return say`${masker.text(name)} is recreated as ${change.address}. If only its block was renamed, add a moved block from ${old.change.address} to ${change.address}, and nothing is destroyed.`;
 }
 
 function titleOf({ change }: Reviewed): SafeText {
   const what =
     change.kind === 'replace'
-      ? say`${change.address} would be destroyed and made anew`
+      ? say`${change.address} would be destroyed and recreated`
       : say`${change.address} would be destroyed`;
   return change.reason === null ? what : say`${what}: ${change.reason.text}`;
 }
@@ -81,7 +81,7 @@ function forgotten({ change }: Reviewed): Draft[] {
     {
       code: 'QRV-FORGOTTEN',
       address: change.address,
-      title: say`Terraform forgets ${change.address}, which goes on existing`,
+      title: say`Terraform forgets ${change.address}, which still exists`,
       detail: say`nobody will update, check or delete it any more`,
     },
   ];

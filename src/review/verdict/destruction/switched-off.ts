@@ -64,7 +64,7 @@ function disabledSeal({ raw, change }: Reviewed): Draft[] {
       code: 'QRV-SEAL-DISABLED',
       address: change.address,
       title: say`the seal key would be disabled`,
-      detail: say`running nodes go on; a node that restarts stays sealed`,
+      detail: say`running nodes continue; a node that restarts stays sealed`,
       fix: say`Keep is_enabled = true. To retire the key, migrate the seal first.`,
     },
   ];

@@ -21,7 +21,7 @@ export function membershipFindings(ctx: QuorumContext, masker: Masker): Draft[] 
         code: 'QRV-QUORUM-UNKNOWN',
         address,
         title: say`cannot tell whether quorum is kept: the membership plan is not known`,
-        fix: say`Cure what the plan warns about, such as nodes that cannot be reached, and plan again.`,
+        fix: say`Fix what the plan warns about, such as nodes that cannot be reached, and plan again.`,
       },
     ];
   }

@@ -34,7 +34,7 @@ export function convergenceFindings(ctx: QuorumContext, masker: Masker): Draft[]
   if (converges) return keptAsMember(ctx, masker);
   if (ctx.clusterNotPlanned) {
     const title = say`cannot tell whether quorum is kept: planning failed before it came to the cluster`;
-    return [{ code: 'QRV-QUORUM-UNKNOWN', title, fix: say`Read the errors of the plan, cure them, and plan again.` }];
+    return [{ code: 'QRV-QUORUM-UNKNOWN', title, fix: say`Read the errors of the plan, fix them, and plan again.` }];
   }
   const why =
     cluster === undefined

@@ -201,7 +201,7 @@ describe('store and state in S3-compatible storage', () => {
 
   test('a store that moves alone says that the state stays, which can follow later', async () => {
     const [{ state, at }, { dir, move }] = [await storage(), await deployed()];
-    expect((await move(...at)).stderr).toContain('exists only on this computer');
+    expect((await move(...at)).stderr).toContain('exists only on this workstation');
     expect((await move('--state-bucket', state)).stdout).toMatch(/already in.*\nits Terraform state is in/);
     expect(locationsOf(dir).states['prod']).toMatchObject({ bucket: state, endpoint: at[1] });
   });

@@ -87,7 +87,7 @@ const members = z.object({ members: z.record(z.string(), z.string()) });
 const group: Resource<ToyWorld> = defineResource(toyGroup).handledBy({
   validate: ({ config, error }) => {
     if (!isUnknown(config.members) && Object.keys(config.members).length === 2) {
-      error('An even group', 'Expected: 1, 3 or 5 members\nReceived: 2\nCure: add or remove one.', ['members']);
+      error('An even group', 'Expected: 1, 3 or 5 members\nReceived: 2\nFix: add or remove one.', ['members']);
     }
   },
   plan: ({ prior, config, proposed, set, unknown, warn, error }) => {

@@ -46,7 +46,7 @@ test('a sole operator is told what each loss would mean, by warnings only, and s
     expect.stringMatching(/^warn if store lost: the shares are lost with it/),
     expect.stringMatching(/^warn if servers lost: the scheduled snapshots are lost/),
     'warn recovery risk: no snapshot copy outside the cluster',
-    'warn recovery risk: store only on this computer',
+    'warn recovery risk: store only on this workstation',
     'warn recovery risk: shares not exported',
     'warn recovery risk: no backup verified',
   ]);

@@ -9,7 +9,7 @@ describe('validation', () => {
       {
         severity: 'ERROR',
         summary: 'name is not valid',
-        detail: 'Expected: string to have >=2 characters\nReceived: "x"\nCure: Choose a longer name.',
+        detail: 'Expected: string to have >=2 characters\nReceived: "x"\nFix: Choose a longer name.',
         attribute: { steps: [{ attribute_name: 'name' }] },
       },
     ]);
@@ -26,7 +26,7 @@ describe('validation', () => {
       },
     ]);
     expect(diagnostics[1]?.detail).toBe(
-      'Expected: number\nReceived: null\nCure: give `parts["a b"].weight` such a value in the configuration.',
+      'Expected: number\nReceived: null\nFix: give `parts["a b"].weight` such a value in the configuration.',
     );
   });
 

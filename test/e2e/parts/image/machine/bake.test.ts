@@ -34,7 +34,7 @@ const ENGINE = '#!/bin/sh\necho the engine\n';
 const TEMPLATES = fileURLToPath(new URL('../../../../../templates', import.meta.url));
 const STEPS = [
   'get base, Node and engine',
-  'make room',
+  'free disk space',
   'boot a builder',
   'set it up',
   'shut it down',
