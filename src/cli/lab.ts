@@ -81,10 +81,7 @@ async function asList(exercises: readonly Exercise[], done: Done): Promise<void>
       task: (_, task) => task.newListr(exercise.steps.map((step) => taskOf(exercise, step, done))),
     }),
   );
-  await new Listr(tasks, {
-    rendererOptions: { collapseSubtasks: false },
-    registerSignalListeners: false,
-  }).run();
+  await new Listr(tasks, { rendererOptions: { collapseSubtasks: false }, registerSignalListeners: false }).run();
 }
 
 /** Shows the reason for a step below its title while the step runs, and its result afterwards. */

@@ -223,9 +223,7 @@ async function postTo(host: 'github' | 'gitlab', review: Review, options: PostOp
   });
 }
 
-/**
- * Names of several projects: what an input calls them, else the part of their paths in which they differ.
- */
+/** Names of several projects: what an input calls them, else the part of their paths in which they differ. */
 function projectNames(plans: readonly NamedPlan[]): string[] {
   const files = new Set(plans.map(({ file }) => file));
   const paths = plans.map(({ file, project }) =>

@@ -37,11 +37,7 @@ export function secretCommand(io: CommandIO = processIO, input: ShareInput = own
       ).finally(() => cluster.close());
       io.print(options.json ? JSON.stringify(result, null, 2) : render(result));
     });
-  const order = (path: string, { snapshot }: Options) => ({
-    path,
-    snapshot,
-    token: tokenOf(io),
-  });
+  const order = (path: string, { snapshot }: Options) => ({ path, snapshot, token: tokenOf(io) });
   const diff = sub(
     'diff',
     'show which secrets at a path differ from a snapshot, and in which fields; no values',

@@ -54,11 +54,7 @@ export class KmsSigner implements Signer {
   async authorities(): Promise<Authorities> {
     const { server, client } = await this.certificates();
     const { certificate, chain, anchor } = server;
-    return {
-      server: [certificate],
-      client: [client.certificate],
-      anchors: anchor === null ? [] : [chain, anchor],
-    };
+    return { server: [certificate], client: [client.certificate], anchors: anchor === null ? [] : [chain, anchor] };
   }
 
   signServer(csr: string, identity: EnrolledIdentity): Promise<SignedCertificate> {

@@ -23,9 +23,5 @@ export async function enrol(environment: Environment, enrollee: Enrollee): Promi
   const identity = { machine_id, address, cluster_name, balancer_address, names: [...(names ?? [])], kind };
   const { certificate } = await signer.signServer(csr, identity);
   const authorities = await signer.authorities();
-  await agent.enrol({
-    certificate,
-    server_ca: bundle(authorities.server),
-    client_ca: bundle(authorities.client),
-  });
+  await agent.enrol({ certificate, server_ca: bundle(authorities.server), client_ca: bundle(authorities.client) });
 }

@@ -1,6 +1,4 @@
-/**
- * Runs functions one at a time, in the order they were given, so that an engine is never started while it stops.
- */
+/** Runs functions one at a time, in the order they were given, so that an engine is never started while it stops. */
 export class Serializer {
   private last: Promise<unknown> = Promise.resolve();
 

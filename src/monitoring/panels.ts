@@ -123,12 +123,7 @@ export const HISTORY: readonly Panel[] = [
     series: { age: SNAPSHOT_AGE, 'two periods': `2 * max(quorate_snapshot_period_seconds${E} > 0)` },
     unit: 's',
   },
-  {
-    title: 'Certificates',
-    description: 'Time until they expire',
-    series: { [NODE]: CERTIFICATE_LEFT },
-    unit: 's',
-  },
+  { title: 'Certificates', description: 'Time until they expire', series: { [NODE]: CERTIFICATE_LEFT }, unit: 's' },
   {
     title: 'Free disk',
     description: "Of the disk with the engine's data",

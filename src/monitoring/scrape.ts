@@ -40,11 +40,7 @@ export function scrapeConfiguration({ environment, dir, discovery }: ScrapeProps
     ...(discovery?.configs ?? { file_sd_configs: [{ files: [at(TARGETS_FILE)] }] }),
     relabel_configs: [{ target_label: 'environment', replacement: environment }, ...(discovery?.labels ?? [])],
   };
-  const configuration = {
-    global: { evaluation_interval: '15s' },
-    rule_files: [at(RULES_FILE)],
-    scrape_configs: [job],
-  };
+  const configuration = { global: { evaluation_interval: '15s' }, rule_files: [at(RULES_FILE)], scrape_configs: [job] };
   return `${explanation(environment)}${stringify(configuration, { lineWidth: 0 })}`;
 }
 

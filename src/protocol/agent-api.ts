@@ -63,9 +63,7 @@ export const joinRequest = z.object({
 export type JoinRequest = z.infer<typeof joinRequest>;
 
 /** `POST /v1/unseal`. */
-export const unsealRequest = z.object({
-  key: z.string(),
-});
+export const unsealRequest = z.object({ key: z.string() });
 export type UnsealRequest = z.infer<typeof unsealRequest>;
 
 /**

@@ -13,9 +13,7 @@ export const auditShipping = z.object({
       DESTINATION,
       'expected file:///directory, tcp://host:port, tls://host:port, unix:///socket or s3://bucket/prefix/?region=region',
     ),
-  /**
-   * File with the CAs of a `tls` server, as an absolute path on the machines; null for those that Node trusts.
-   */
+  /** File with the CAs of a `tls` server, as an absolute path on the machines; null for those that Node trusts. */
   ca_file: z.string().startsWith('/').nullable(),
   /**
    * What a node does when it has no room left for lines that were not shipped: it deletes the oldest, or its engine

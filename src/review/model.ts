@@ -175,11 +175,7 @@ export const findingArea = z.enum(['security', 'quorum', 'destruction', 'plan'])
 export type FindingArea = z.infer<typeof findingArea>;
 
 /** Who accepted a finding, why, and until when (ISO date). */
-export const acknowledgement = z.object({
-  reason: safeText,
-  by: safeText.nullable(),
-  expires: z.string(),
-});
+export const acknowledgement = z.object({ reason: safeText, by: safeText.nullable(), expires: z.string() });
 export type Acknowledgement = z.infer<typeof acknowledgement>;
 
 /** Something that a reviewer should know, with a stable code that is documented in docs/reference/findings.md. */

@@ -1,8 +1,6 @@
 import * as z from 'zod';
 
-/**
- * A customer's own CA, which signs the CA of an environment's servers when that is created.
- */
+/** A customer's own CA, which signs the CA of an environment's servers when that is created. */
 export const caLocation = z.strictObject({
   /** PEM file with the root certificates that clients already trust; relative to the project. */
   roots: z.string().min(1),

@@ -75,10 +75,6 @@ export class DeletedServers {
 
   async #load() {
     const { isNewlyDeleted, noteDeleted } = await stockMachines();
-    return {
-      isNewlyDeleted,
-      noteDeleted,
-      open: (name: string) => environmentOf(this.io.cwd, name),
-    };
+    return { isNewlyDeleted, noteDeleted, open: (name: string) => environmentOf(this.io.cwd, name) };
   }
 }

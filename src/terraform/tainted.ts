@@ -51,11 +51,7 @@ export async function taintedIn(stack: SynthesisedStack, output: string): Promis
   const forbidden = forbiddenIn(output);
   if (forbidden.length === 0) return [];
   const [program, ...words] = [...stateWrapper(stack.dir), terraformBinary(), 'state', 'pull'];
-  const pulled = await execa(program, words, {
-    cwd: stack.dir,
-    reject: false,
-    stdin: 'ignore',
-  });
+  const pulled = await execa(program, words, { cwd: stack.dir, reject: false, stdin: 'ignore' });
   if (pulled.exitCode !== 0) return [];
   const { provider } = configuration.parse(JSON.parse(readFileSync(stack.configurationFile, 'utf8')));
   const all = state.parse(JSON.parse(pulled.stdout)).resources.flatMap(({ module, type, name, instances }) =>

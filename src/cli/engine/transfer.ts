@@ -74,10 +74,7 @@ export function exportCommand({
         print(`quorate engine import ${out} --checksum ${sha256}`);
       }),
     );
-  return withExitCodes(command, {
-    0: 'written; the command that imports it is printed',
-    1: 'nothing was written',
-  });
+  return withExitCodes(command, { 0: 'written; the command that imports it is printed', 1: 'nothing was written' });
 }
 
 /** `quorate engine import`: takes such a file into the caches of this host. */

@@ -26,10 +26,7 @@ export interface ShareInput {
 }
 
 /** Standard input of this process, with questions on standard error. */
-export const ownInput: ShareInput = {
-  stdin: process.stdin,
-  ask: (question) => void process.stderr.write(question),
-};
+export const ownInput: ShareInput = { stdin: process.stdin, ask: (question) => void process.stderr.write(question) };
 
 /**
  * Reads one share from standard input: piped, typed or pasted. A terminal does not show it. Mails and documents break a

@@ -169,8 +169,5 @@ function declaredBy({ policies, auth_methods }: ClusterSpec): Declared {
 /** All names that are in one or the other. */
 function both(left: Declared, right: Declared): Declared {
   const union = (a: readonly string[], b: readonly string[]) => [...new Set([...a, ...b])].toSorted();
-  return {
-    policies: union(left.policies, right.policies),
-    auth_methods: union(left.auth_methods, right.auth_methods),
-  };
+  return { policies: union(left.policies, right.policies), auth_methods: union(left.auth_methods, right.auth_methods) };
 }

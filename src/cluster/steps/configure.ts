@@ -44,10 +44,7 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   const agent = await access.platform.agent(id);
   const { configuration, engine } = await agent.status();
   const wanted = await configurationOf({ access, spec }, id, engine.release);
-  await agent.configure({
-    ...(await withStorage(access, wanted, configuration.format)),
-    seal_token: token,
-  });
+  await agent.configure({ ...(await withStorage(access, wanted, configuration.format)), seal_token: token });
 }
 
 /** The configuration with the storage of snapshots and its credentials, if an agent of this format can use that. */

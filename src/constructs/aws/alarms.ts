@@ -110,10 +110,7 @@ function keyInDanger(scope: Construct, keyArns: readonly string[], topicArn: str
     eventPattern: JSON.stringify({
       source: ['aws.kms'],
       'detail-type': ['AWS API Call via CloudTrail'],
-      detail: {
-        eventName: ['DisableKey', 'ScheduleKeyDeletion', 'PutKeyPolicy'],
-        resources: { ARN: keyArns },
-      },
+      detail: { eventName: ['DisableKey', 'ScheduleKeyDeletion', 'PutKeyPolicy'], resources: { ARN: keyArns } },
     }),
   });
   pinned(rule, 'key_in_danger');

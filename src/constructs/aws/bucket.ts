@@ -113,12 +113,7 @@ export function copyToAccount(scope: Construct, bucket: S3Bucket, key: KmsKey, t
   });
   pinned(role, 'copies');
   const may = policy(
-    {
-      Sid: 'Look',
-      Effect: 'Allow',
-      Action: ['s3:GetReplicationConfiguration', 's3:ListBucket'],
-      Resource: bucket.arn,
-    },
+    { Sid: 'Look', Effect: 'Allow', Action: ['s3:GetReplicationConfiguration', 's3:ListBucket'], Resource: bucket.arn },
     {
       Sid: 'Read',
       Effect: 'Allow',

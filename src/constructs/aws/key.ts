@@ -111,14 +111,7 @@ export function protectedKey(scope: Construct, id: string, props: KeyProps): Kms
         Resource: '*',
         Condition: { ArnNotEquals: { 'aws:PrincipalArn': `arn:aws:iam::${account}:role/${breakGlassRole}` } },
       },
-      {
-        Sid: users.sid,
-        Effect: 'Allow',
-        Principal,
-        Action: users.actions,
-        Resource: '*',
-        Condition: users.condition,
-      },
+      { Sid: users.sid, Effect: 'Allow', Principal, Action: users.actions, Resource: '*', Condition: users.condition },
     ),
     lifecycle: lifecycleOf(props),
   });

@@ -128,14 +128,7 @@ function launchTemplate(scope: Construct, props: MachinesProps): LaunchTemplate 
     blockDeviceMappings: [
       {
         deviceName: ROOT_DEVICE,
-        ebs: {
-          encrypted: 'true',
-          deleteOnTermination: 'true',
-          volumeType: 'gp3',
-          volumeSize: size,
-          iops,
-          throughput,
-        },
+        ebs: { encrypted: 'true', deleteOnTermination: 'true', volumeType: 'gp3', volumeSize: size, iops, throughput },
       },
     ],
     tagSpecifications: [{ resourceType: 'volume', tags: { ...props.tags } }],

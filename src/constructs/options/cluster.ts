@@ -91,10 +91,7 @@ trackOptions('Engine', Engine, {
   file: [{ name: true, version: true, path: true, sha256: true }, ENGINE],
 } satisfies FactoriesOf<typeof Engine>);
 
-trackOptions('Entry', Entry, {
-  at: [true],
-  virtualIp: [true, { routerId: true }],
-} satisfies FactoriesOf<typeof Entry>);
+trackOptions('Entry', Entry, { at: [true], virtualIp: [true, { routerId: true }] } satisfies FactoriesOf<typeof Entry>);
 
 trackOptions('Seal', Seal, {
   transit: [{ address: true, keyName: true, mountPath: true, namespace: true, caCert: true, credentialsId: true }],
@@ -118,9 +115,7 @@ trackOptions('Seal', Seal, {
 } satisfies FactoriesOf<typeof Seal>);
 trackOptions('Seal', Seal.prototype, { after: [true] } satisfies FactoriesOf<Seal>);
 
-trackOptions('Snapshots', Snapshots, {
-  every: [true],
-} satisfies FactoriesOf<typeof Snapshots>);
+trackOptions('Snapshots', Snapshots, { every: [true] } satisfies FactoriesOf<typeof Snapshots>);
 trackOptions('Snapshots', Snapshots.prototype, {
   keep: [{ hourly: true, daily: true, weekly: true }],
   copyTo: [

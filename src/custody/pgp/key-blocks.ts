@@ -22,9 +22,7 @@ function isKey([first]: Uint8Array): boolean {
   return first !== undefined && KEY_PACKETS.includes(first);
 }
 
-/**
- * Decodes an armored body without its headers ("Version: …") and its checksum, which the key's signatures replace.
- */
+/** Decodes an armored body without its headers ("Version: …") and its checksum, which the key's signatures replace. */
 function decoded(body: string): Uint8Array {
   const lines = body.split(/\r\n|\r|\n/).map((line) => line.replace(/^[\s>|]+/, '').trimEnd());
   const data = lines.filter((line) => !line.includes(': ') && !line.startsWith('=') && !line.endsWith(':'));

@@ -57,13 +57,7 @@ export class ProcessDriver implements MachineDriver {
       const candidates = (await machinesOf(this.#root, spec.environment)).filter(
         ({ record }) => record.driver === 'process',
       );
-      const adopted = await adoptMachine(candidates, {
-        spec,
-        agent,
-        inFlight,
-        timings: this.#timings,
-        signal,
-      });
+      const adopted = await adoptMachine(candidates, { spec, agent, inFlight, timings: this.#timings, signal });
       return adopted ?? this.#make(spec, agent, signal);
     });
   }

@@ -114,11 +114,7 @@ class Bake {
         undo: () => rm(this.draft, { recursive: true, force: true }),
       },
       { name: 'boot a builder', run: (signal) => this.boot(home, signal), undo: () => builders.remove(home) },
-      {
-        name: 'set it up',
-        run: (signal) => this.setUp(signal),
-        undo: async () => this.session?.close(),
-      },
+      { name: 'set it up', run: (signal) => this.setUp(signal), undo: async () => this.session?.close() },
       ...(this.bake.provision ?? []).map((step) => ({
         name: step.name,
         run: (signal: AbortSignal) => customize(earlierResult(this.session), step, signal),

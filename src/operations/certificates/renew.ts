@@ -48,10 +48,7 @@ export function renewCertificatesJob(
         },
       }),
     );
-    return {
-      steps: names === undefined ? forNodes : [forNames(names), ...forNodes],
-      conclude: async () => renewed,
-    };
+    return { steps: names === undefined ? forNodes : [forNames(names), ...forNodes], conclude: async () => renewed };
   };
 }
 

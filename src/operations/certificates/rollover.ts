@@ -179,11 +179,7 @@ function restartAll({ spec }: JobContext): JobStep[] {
 }
 
 function note(state: Rollover['state'], reason: string): JobStep {
-  return {
-    step: { type: 'note-authorities', state },
-    reason,
-    run: ({ access }) => noteRollover(access.store, state),
-  };
+  return { step: { type: 'note-authorities', state }, reason, run: ({ access }) => noteRollover(access.store, state) };
 }
 
 /** Whether the server CA that signs has expired: then no node has a certificate that anybody accepts. */

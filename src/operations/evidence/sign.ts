@@ -39,10 +39,5 @@ export async function evidenceSigner({ name, working, signer }: Environment): Pr
       'Run the command again once no rollover of the CAs is in progress.',
     );
   }
-  return {
-    certificate,
-    authority,
-    fingerprint: issuer,
-    sign: (text) => sign('sha256', Buffer.from(text), key),
-  };
+  return { certificate, authority, fingerprint: issuer, sign: (text) => sign('sha256', Buffer.from(text), key) };
 }

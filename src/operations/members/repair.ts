@@ -37,10 +37,7 @@ export const repairJob: Preparation<Repaired> = async (context): Promise<Job<Rep
   const needed = await neededRepair(context);
   if (needed === null) return { steps: [], conclude: async () => ({ repaired: null }) };
   const run = async (ctx: Parameters<typeof converge>[0]) => void (await converge(ctx));
-  return {
-    steps: [{ step: { type: 'repair' }, reason: needed, run }],
-    conclude: async () => ({ repaired: needed }),
-  };
+  return { steps: [{ step: { type: 'repair' }, reason: needed, run }], conclude: async () => ({ repaired: needed }) };
 };
 
 /** Why a repair is needed; null when it is not. */

@@ -51,10 +51,7 @@ function announce(node: string): JobStep {
     step: { type: 'note-recovery', node },
     reason: 'deploys are refused until the recovery is finished',
     run: (ctx) =>
-      remember(ctx, (opState) => ({
-        ...opState,
-        recovery: { by: who(), node, since: new Date().toISOString() },
-      })),
+      remember(ctx, (opState) => ({ ...opState, recovery: { by: who(), node, since: new Date().toISOString() } })),
   };
 }
 

@@ -87,11 +87,7 @@ function ofTheRunning(
   return {
     steps,
     conclude: async (ctx) =>
-      await restoredReport(ctx, manifest, {
-        safety_snapshot: safety?.id ?? null,
-        lost,
-        recovery_ms: recovery ?? 0,
-      }),
+      await restoredReport(ctx, manifest, { safety_snapshot: safety?.id ?? null, lost, recovery_ms: recovery ?? 0 }),
   };
 }
 

@@ -82,11 +82,7 @@ export async function totalLossJob(
   return {
     steps,
     conclude: async (ctx) =>
-      await restoredReport(ctx, manifest, {
-        safety_snapshot: null,
-        lost,
-        recovery_ms: performance.now() - began,
-      }),
+      await restoredReport(ctx, manifest, { safety_snapshot: null, lost, recovery_ms: performance.now() - began }),
   };
 }
 

@@ -6,9 +6,7 @@ import type { SynthesisedStack } from '../../terraform/synthesis.js';
 
 const login = z.object({ host_key: z.string().nullish(), port: z.number().nullish() });
 const hosts = z.object({
-  locals: z.object({
-    quorate_hosts: z.array(z.object({ address: z.string(), login: login.optional() })),
-  }),
+  locals: z.object({ quorate_hosts: z.array(z.object({ address: z.string(), login: login.optional() })) }),
 });
 const storage = z.object({
   bucket: z.string().nullish(),

@@ -55,12 +55,7 @@ const attributePath = message(
 );
 
 const diagnostic = message(
-  {
-    severity: ['Severity', 1],
-    summary: ['string', 2],
-    detail: ['string', 3],
-    attribute: ['AttributePath', 4],
-  },
+  { severity: ['Severity', 1], summary: ['string', 2], detail: ['string', 3], attribute: ['AttributePath', 4] },
   { Severity: { values: { INVALID: 0, ERROR: 1, WARNING: 2 } } },
 );
 
@@ -166,10 +161,7 @@ const descriptor: INamespace = {
       },
     },
     plugin: {
-      nested: {
-        Empty: message({}),
-        GRPCController: { methods: { Shutdown: method('Empty', 'Empty') } },
-      },
+      nested: { Empty: message({}), GRPCController: { methods: { Shutdown: method('Empty', 'Empty') } } },
     },
   },
 };

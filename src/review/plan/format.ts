@@ -122,9 +122,7 @@ export const planDocument = z.object({
 });
 export type PlanDocument = z.infer<typeof planDocument>;
 
-/**
- * True for a plan made with `-refresh-only`: its apply only writes to the state what changed outside of Terraform.
- */
+/** True for a plan made with `-refresh-only`: its apply only writes to the state what changed outside of Terraform. */
 export function isRefreshOnly({ resource_changes, resource_drift }: PlanDocument): boolean {
   return (resource_changes ?? []).length === 0 && (resource_drift ?? []).length > 0;
 }

@@ -121,12 +121,7 @@ export async function openNetwork(spec: NetworkSpec): Promise<IsolatedNetwork> {
       return next().catch((error: unknown) => Promise.reject(notIsolated(error)));
     };
     child.stdin.on('error', () => undefined);
-    return {
-      proof: await next(),
-      dial: async () => connect({ path: engineSocket }),
-      run,
-      close,
-    };
+    return { proof: await next(), dial: async () => connect({ path: engineSocket }), run, close };
   } catch (error) {
     await close();
     throw notIsolated(error);

@@ -181,9 +181,7 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     z
       .record(z.string(), z.object({ type: z.string(), counts: z.record(z.string(), z.number()).nullable() }))
       .nullable(),
-    {
-      description: 'How many roles, users and groups each declared auth method had at the last refresh, for reviews.',
-    },
+    { description: 'How many roles, users and groups each declared auth method had at the last refresh, for reviews.' },
   ),
   second_leads: computed(z.boolean().nullable(), {
     description: 'True while the non-voters (followers) have taken the cluster over, for reviews; else null.',

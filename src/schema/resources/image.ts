@@ -34,9 +34,7 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
     { description: 'The engine release in the image, and which artifacts of it are accepted.' },
   ),
   architecture: optional(architecture, { description: 'Processor architecture of the machines; without it, amd64.' }),
-  base: optional(ownBase, {
-    description: 'Root file system that a machine image is made from, instead of Debian 12.',
-  }),
+  base: optional(ownBase, { description: 'Root file system that a machine image is made from, instead of Debian 12.' }),
   base_image_id: optional(z.string(), {
     description: "AMI that the builder of an image on EC2 starts from, instead of Debian's own.",
   }),

@@ -40,13 +40,7 @@ const refuse = async (): Promise<never> => {
 };
 
 /** None on EC2: the only thing that deploys may do to instances is to terminate those that are not members. */
-const noFaults: Faults = {
-  cutPower: refuse,
-  reboot: refuse,
-  start: refuse,
-  cutOff: refuse,
-  reconnect: refuse,
-};
+const noFaults: Faults = { cutPower: refuse, reboot: refuse, start: refuse, cutOff: refuse, reconnect: refuse };
 
 /** EC2 finds a new instance by its tags within seconds. */
 const REPORTED_MS = 120_000;

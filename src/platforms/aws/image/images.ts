@@ -13,9 +13,7 @@ async function imagesOf(ec2: Ec2, digest: string): Promise<Ec2Image[]> {
   return found.sort((a, b) => a.createdAt.localeCompare(b.createdAt) || a.id.localeCompare(b.id));
 }
 
-/**
- * The image of this digest, or undefined. Waits for a pending one, and removes failed ones with their snapshots.
- */
+/** The image of this digest, or undefined. Waits for a pending one, and removes failed ones with their snapshots. */
 export async function finishedImage(context: Ec2Context, digest: string): Promise<Ec2Image | undefined> {
   const { ec2, progress } = context;
   for (const image of await imagesOf(ec2, digest)) {

@@ -218,16 +218,10 @@ export const CALLS: Readonly<Record<string, Calls>> = {
   aws_s3_bucket_server_side_encryption_configuration: setting('EncryptionConfiguration'),
   aws_s3_bucket_public_access_block: setting('BucketPublicAccessBlock'),
   aws_s3_bucket_ownership_controls: setting('BucketOwnershipControls'),
-  aws_s3_bucket_policy: {
-    reads: s3('GetBucketPolicy'),
-    changes: s3('DeleteBucketPolicy', 'PutBucketPolicy'),
-  },
+  aws_s3_bucket_policy: { reads: s3('GetBucketPolicy'), changes: s3('DeleteBucketPolicy', 'PutBucketPolicy') },
   aws_s3_bucket_lifecycle_configuration: setting('LifecycleConfiguration'),
   aws_s3_bucket_object_lock_configuration: setting('BucketObjectLockConfiguration'),
-  aws_s3_bucket_replication_configuration: {
-    ...setting('ReplicationConfiguration'),
-    passesRoleTo: 's3.amazonaws.com',
-  },
+  aws_s3_bucket_replication_configuration: { ...setting('ReplicationConfiguration'), passesRoleTo: 's3.amazonaws.com' },
   aws_cloudwatch_metric_alarm: {
     reads: cloudwatch('DescribeAlarms', 'ListTagsForResource'),
     changes: cloudwatch('DeleteAlarms', 'PutMetricAlarm', 'TagResource', 'UntagResource'),
@@ -236,10 +230,7 @@ export const CALLS: Readonly<Record<string, Calls>> = {
     reads: events('DescribeRule', 'ListTagsForResource'),
     changes: events('DeleteRule', 'PutRule', 'TagResource', 'UntagResource'),
   },
-  aws_cloudwatch_event_target: {
-    reads: events('ListTargetsByRule'),
-    changes: events('PutTargets', 'RemoveTargets'),
-  },
+  aws_cloudwatch_event_target: { reads: events('ListTargetsByRule'), changes: events('PutTargets', 'RemoveTargets') },
   'data.aws_ami': { reads: ec2('DescribeImages') },
   // Every identity may ask who it is.
   'data.aws_caller_identity': {},

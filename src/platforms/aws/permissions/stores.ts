@@ -91,9 +91,7 @@ export function store(location: StoreBucket | undefined, user: User): readonly S
       'SignByAlias',
       ['kms:GetPublicKey', 'kms:Sign'],
       aliases.length > 0 ? [`arn:aws:kms:${region}:*:key/*`] : [],
-      {
-        StringEquals: { 'kms:RequestAlias': aliases },
-      },
+      { StringEquals: { 'kms:RequestAlias': aliases } },
     ),
   ];
 }

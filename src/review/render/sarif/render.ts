@@ -46,9 +46,7 @@ export function renderSarif(review: Review): string {
   return `${JSON.stringify(log, null, 2)}\n`;
 }
 
-/**
- * The findings as a Code Quality report of GitLab: `artifacts:reports:codequality` shows it in a merge request.
- */
+/** The findings as a Code Quality report of GitLab: `artifacts:reports:codequality` shows it in a merge request. */
 export function renderCodeQuality(review: Review): string {
   const severities = { blocked: 'blocker', unclear: 'critical', approval: 'major', note: 'info' } as const;
   const issues = review.findings

@@ -51,10 +51,7 @@ const LOCATIONS: readonly Location[] = [
     owners: ['firewall_policy'],
     inner: googlePolicy,
   },
-  {
-    type: /^google_sql_database_instance$/,
-    ranges: ['settings', 'ip_configuration', 'authorized_networks', 'value'],
-  },
+  { type: /^google_sql_database_instance$/, ranges: ['settings', 'ip_configuration', 'authorized_networks', 'value'] },
   { type: /^google_alloydb_instance$/, ranges: ['network_config', 'authorized_external_networks', 'cidr_range'] },
   { type: /^mongodbatlas_project_ip_(?:access_|white)list$/, ranges: ['cidr_block'], owners: ['project_id'] },
   { type: /^aiven_\w+$/, direction: 'ingress', inner: aivenFilter },

@@ -132,12 +132,7 @@ function weigh(
   }
   // The peers of something new are part of creating it, and every cloud allows outgoing traffic by default.
   if (isNew) return [];
-  return [
-    {
-      gravity: 3,
-      draft: { code: 'QRV-NET-WIDENED', address, title: titleOf(rules), detail: evidence(rules) },
-    },
-  ];
+  return [{ gravity: 3, draft: { code: 'QRV-NET-WIDENED', address, title: titleOf(rules), detail: evidence(rules) } }];
 }
 
 function titleOf(rules: readonly Rule[]): SafeText {
