@@ -82,7 +82,7 @@ function ofTheRunning(
         recovery = await restoreSnapshot(ctx, fitting);
       },
     },
-    ...(hasSecondary(planContext.wanted) ? [listFollowers(planContext)] : []),
+    ...(hasSecondary(planContext.wanted) ? [listNonVoters(planContext)] : []),
   ];
   return {
     steps,
@@ -91,7 +91,7 @@ function ofTheRunning(
   };
 }
 
-function listFollowers({ voting, following, members }: PlanContext): JobStep {
+function listNonVoters({ voting, following, members }: PlanContext): JobStep {
   return {
     step: { type: 'list-followers' },
     reason: 'the snapshot has the list of non-voters from when it was taken, and autopilot acts on it',
