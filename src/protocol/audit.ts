@@ -1,16 +1,22 @@
 import * as z from 'zod';
 
 /** Where the audit log is shipped to: a directory, a server that takes lines over a stream, or object storage. */
-const DESTINATION =
-  /^(file:\/\/\/.+|(tcp|tls):\/\/[^/:]+:\d{1,5}|unix:\/\/\/.+|s3:\/\/[^/?]+\/([^?]+\/)?\?region=[\w-]+(&endpoint=\S+)?)$/;
+const DESTINATIONS = {
+  file: /^file:\/\/\/.+$/,
+  tcp: /^tcp:\/\/[^/:]+:\d{1,5}$/,
+  tls: /^tls:\/\/[^/:]+:\d{1,5}$/,
+  unix: /^unix:\/\/\/.+$/,
+  s3: /^s3:\/\/[^/?]+\/([^?]+\/)?\?region=[\w-]+(&endpoint=\S+)?$/,
+};
+export type AuditScheme = keyof typeof DESTINATIONS;
 
 /** How a node ships its audit log. Nothing of it is secret. */
 export const auditShipping = z.object({
   /** `file:///directory`, `tcp://host:port`, `tls://host:port`, `unix:///socket` or `s3://bucket/prefix/?region=region`. */
   ship_to: z
     .string()
-    .regex(
-      DESTINATION,
+    .refine(
+      (url) => Object.values(DESTINATIONS).some((form) => form.test(url)),
       'expected file:///directory, tcp://host:port, tls://host:port, unix:///socket or s3://bucket/prefix/?region=region',
     ),
   /** File with the CAs of a `tls` server, as an absolute path on the machines; null for those that Node trusts. */

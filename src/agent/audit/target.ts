@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { hexSha256 } from '../../lib/checksum.js';
 import { openBucket } from '../../object-storage/open.js';
-import type { AuditShipping } from '../../protocol/index.js';
+import type { AuditScheme, AuditShipping } from '../../protocol/index.js';
 
 const POLL_MS = 1_000;
 const GATHER_MS = 15_000;
@@ -17,10 +17,19 @@ export interface AuditTarget {
   deliver(lines: Buffer): Promise<void>;
 }
 
-/** The target that this configuration names. */
+const TARGETS: Record<AuditScheme, (url: string, machineId: string, caFile: string | null) => AuditTarget> = {
+  file: (url, machineId) => dirTarget(fileURLToPath(url), machineId),
+  s3: (url, machineId) => bucketTarget(new URL(url), machineId),
+  unix: (url) => streamTarget(url, () => connect({ path: fileURLToPath(url.replace(/^unix:/, 'file:')) })),
+  tcp: (url) => streamTarget(url, () => connect(serverOf(url))),
+  tls: (url, _, caFile) =>
+    streamTarget(url, () =>
+      connectTls({ ...serverOf(url), servername: serverOf(url).host, ...(caFile && { ca: readFileSync(caFile) }) }),
+    ),
+};
+
 export function targetOf({ ship_to, ca_file }: AuditShipping, machineId: string): AuditTarget {
-  if (ship_to.startsWith('file:')) return dirTarget(fileURLToPath(ship_to), machineId);
-  return ship_to.startsWith('s3:') ? bucketTarget(new URL(ship_to), machineId) : streamTarget(ship_to, ca_file);
+  return TARGETS[ship_to.split(':')[0] as AuditScheme](ship_to, machineId, ca_file);
 }
 
 /** Milliseconds between two shipments. Object storage charges for every object, so it gets fewer and larger ones. */
@@ -78,11 +87,11 @@ const DEADLINE_MS = 10_000;
  * A server that reads lines from a stream. Each batch has its own connection, and counts as delivered when the server
  * closes its end after ours: bytes that a kernel accepted may never have been read.
  */
-function streamTarget(address: string, caFile: string | null): AuditTarget {
+function streamTarget(address: string, dial: () => Socket): AuditTarget {
   return {
     deliver: (lines) =>
       new Promise<void>((resolve, reject) => {
-        const socket = opened(address, caFile);
+        const socket = dial();
         const late = setTimeout(
           () => socket.destroy(new Error(`${address} did not accept the lines within ${DEADLINE_MS / 1000} s`)),
           DEADLINE_MS,
@@ -104,10 +113,7 @@ function streamTarget(address: string, caFile: string | null): AuditTarget {
   };
 }
 
-function opened(address: string, caFile: string | null): Socket {
-  if (address.startsWith('unix:')) return connect({ path: fileURLToPath(address.replace(/^unix:/, 'file:')) });
-  const { protocol, hostname, port } = new URL(address);
-  const location = { host: hostname, port: Number(port) };
-  if (protocol === 'tcp:') return connect(location);
-  return connectTls({ ...location, servername: hostname, ...(caFile && { ca: readFileSync(caFile) }) });
+function serverOf(url: string) {
+  const { hostname, port } = new URL(url);
+  return { host: hostname, port: Number(port) };
 }
