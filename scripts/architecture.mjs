@@ -30,11 +30,11 @@ function machine(slot, state) {
 const DOT = `digraph architecture {
   rankdir=LR; compound=true; nodesep=0.3; ranksep=0.55; pad=0.15; splines=true;
   fontname="Helvetica"; fontsize=12;
-  node [shape=box, style="rounded,filled", fontname="Helvetica", fontsize=12, margin="0.14,0.08"];
+  node [shape=box, style="rounded,filled", fontname="Helvetica", fontsize=12, margin="0.24,0.08"];
   edge [fontname="Helvetica", fontsize=10, arrowsize=0.7];
 
   subgraph cluster_operator {
-    class="side"; label=<<B>workstation</B>  <FONT POINT-SIZE="10">changes replace no machine</FONT>>;
+    class="side"; label=<<B>workstation</B><BR/><FONT POINT-SIZE="10">changes replace no machine</FONT>>;
     { rank=same;
       ${box('stack', 'stacks/lab.ts', ['HaCluster: engine, platform,', 'nodes, seal, custody'])}
       ${box('terraform', 'cdktf, Terraform', ['creates before it destroys'])}
@@ -43,7 +43,7 @@ const DOT = `digraph architecture {
     }
   }
   subgraph cluster_store {
-    class="side"; label=<<B>.quorate/lab</B>  <FONT POINT-SIZE="10">the environment store</FONT>>;
+    class="side"; label=<<B>.quorate/lab</B><BR/><FONT POINT-SIZE="10">the environment store</FONT>>;
     { rank=same;
       ${box('state', 'Terraform state', ['ids, addresses, digests'], 'store')}
       ${box('record', 'lock, journal', ['lease with fencing token'], 'store')}
@@ -52,10 +52,10 @@ const DOT = `digraph architecture {
     }
   }
   subgraph cluster_platform {
-    class="boundary"; label=<<B>the image</B>  <FONT POINT-SIZE="10">a change inside this boundary replaces every machine</FONT>>;
+    class="boundary"; label=<<B>the image</B><BR/><FONT POINT-SIZE="10">a change inside this boundary replaces every machine</FONT>>;
     ${box('protocol', 'src/protocol', ['versioned messages,', 'over SSH or a socket'], 'heart')}
     subgraph cluster_seal {
-      class="machine"; labeljust=l; label=<<B>seal server</B>  <FONT POINT-SIZE="10">no member</FONT>>;
+      class="machine"; labeljust=l; label=<<B>seal server</B><BR/><FONT POINT-SIZE="10">no member</FONT>>;
       ${box('agent_seal', 'agent', ['unseals it'])}
       ${box('seal', 'engine', ['transit key'], 'engine')}
       ${arrow('agent_seal', 'seal', 'supervises')}

@@ -1,14 +1,12 @@
 export * from './acquire/index.js';
 export { findPrograms } from './acquire/sources/find-program.js';
-export { AUDIT_DEVICE, ensureAudit } from './audit-device.js';
+export { AUDIT_DEVICE } from './audit-device.js';
 export { auditDifference, executableAudit, isExecutableMode, makeWayForConfigured, mendAudit } from './audit-repair.js';
 export { type EngineCapabilities, engineCapabilities } from './capabilities.js';
 export * from './client/index.js';
 export {
-  awsIdentity,
   azureIdentity,
   type EngineIdentity,
-  GOOGLE_ACCOUNT,
   googleIdentity,
   identityServer,
 } from './cloud-identity.js';

@@ -1,2 +1,1 @@
-export { impersonated } from './impersonation.js';
 export { googleApi, googleToken } from './sign-in.js';

@@ -15,4 +15,4 @@ export type { Mount } from './mounts.js';
 export type { CallOptions, Dial, EngineTls } from './options.js';
 export { enginePath } from './path.js';
 export type { RekeyApi } from './rekey.js';
-export { type SealStatus, sealAhead } from './seal.js';
+export type { SealStatus } from './seal.js';
