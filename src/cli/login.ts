@@ -33,7 +33,7 @@ function hint(name: string, role: RoleName, seconds: number): string {
 }
 
 interface EnvOptions {
-  readonly io: ShellLanguage;
+  readonly shell: ShellLanguage;
   readonly unset: boolean;
 }
 
@@ -49,11 +49,11 @@ export function envCommand(io: CommandIO = processIO): Command {
         const at = await clientEntry(environment, spec);
         if (options.unset) {
           const variables = clientVariables(clientOf(io, spec), at, '');
-          io.print(renderUnset(Object.keys(variables), options.io));
+          io.print(renderUnset(Object.keys(variables), options.shell));
           return EXIT.done;
         }
         const file = await publishAuthorities(environment);
-        io.print(renderExports(clientVariables(clientOf(io, spec), at, file), options.io));
+        io.print(renderExports(clientVariables(clientOf(io, spec), at, file), options.shell));
         if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
         return EXIT.done;
       }),
@@ -154,16 +154,16 @@ function clientOf({ env }: CommandIO, { engine }: ClusterSpec): ClusterSpec['eng
 }
 
 /** One export command per line. */
-export function renderExports(variables: Readonly<Record<string, string>>, io: ShellLanguage): string {
+export function renderExports(variables: Readonly<Record<string, string>>, shell: ShellLanguage): string {
   const lines = Object.entries(variables).map(([name, value]) =>
-    io === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
+    shell === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
   );
   return lines.join('\n');
 }
 
 /** One unset command per line. */
-export function renderUnset(names: readonly string[], io: ShellLanguage): string {
-  return names.map((name) => (io === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
+export function renderUnset(names: readonly string[], shell: ShellLanguage): string {
+  return names.map((name) => (shell === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
 }
 
 function fishQuoted(value: string): string {
