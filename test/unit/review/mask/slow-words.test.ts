@@ -17,7 +17,7 @@ const SOURCE = join(import.meta.dirname, '../../../../src');
 const WORDS = readdirSync(join(SOURCE, 'review/mask'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => `review/mask/${name}`)
-  .concat('schema/secret-shapes.ts')
+  .concat('protocol/secret-shapes.ts')
   .flatMap((name) =>
     readFileSync(join(SOURCE, name), 'utf8')
       .replace(/\/\*[\s\S]*?\*\//g, '')
