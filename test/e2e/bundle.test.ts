@@ -31,7 +31,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 1: bd8450c80b450b86a5ab7ad1f9ca812a3cc29b2adeca5297d2146ba7a0f203cf"`,
+    `"revision 2: 70d9e523cdb61a0078982d924efe56cdc35e6895febe1242010dd92b22dbf0f6"`,
   );
 });
 
