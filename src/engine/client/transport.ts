@@ -11,7 +11,7 @@ import { EngineError, EngineUnreachable, type UnreachableKind } from './errors.j
 import { isLimited, LIMITED_PAUSES_MS, limited } from './limited.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
 
-type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
+type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 /** One request. `path` is below `v1/` and already encoded. */
 export interface EngineRequest {
@@ -172,9 +172,10 @@ export class Transport {
   ): Promise<EngineAnswer> {
     options?.signal?.throwIfAborted();
     const { signal } = deadline;
+    const type = request.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const headers = {
       ...this.headers(),
-      ...(typeof body === 'string' && { 'content-type': 'application/json' }),
+      ...(typeof body === 'string' && { 'content-type': type }),
       ...(request.wrapFor !== undefined && { 'x-vault-wrap-ttl': request.wrapFor }),
     };
     return await promptly(signal, () =>
