@@ -61,8 +61,8 @@ export class RunningEngine {
   private said = '';
 
   /** Starts the process again after {@link kill}, with the configuration that it has by then. */
-  async start(): Promise<void> {
-    const { binary, home, args, nodeId } = this;
+  async start(binary = this.binary): Promise<void> {
+    const { home, args, nodeId } = this;
     this.child = spawn(binary, ['server', `-config=${join(home, 'engine.hcl')}`, ...args], {
       cwd: home,
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -53,6 +53,14 @@ export class Original {
     await until('it leads', async () => (await client.health()).code === 200 || { not: 'yet' });
   }
 
+  /** Starts a release on the same data, as an upgrade by hand does. */
+  async restartWith(release: string): Promise<void> {
+    const { name, version } = parseRelease(release);
+    await this.server.kill();
+    await this.server.start(await testEngine(version, name));
+    await this.open();
+  }
+
   get root(): EngineClient {
     return this.server.client.withToken(this.token);
   }
