@@ -8,7 +8,7 @@ const AGENT_SOURCES = {
   'engine client': [
     'engine/client/(node-client|transport|connections|limited|answer|errors|options|path|listing|logical).ts',
     'engine/client/(audit|auth|cert-auth|generate-root|health|init|leader|raft|seal|token|transit).ts',
-    'engine/(audit-device|cloud-identity|node-capabilities|stanzas|state|transit-server|upload-snapshot).ts',
+    'engine/(audit-device|cloud-identity|node-capabilities|responsive-time|stanzas|state|transit-server|upload-snapshot).ts',
   ],
   utilities: [
     'lib/(atomic-file|checksum|git-ignore|log-file|runtime-directory).ts',

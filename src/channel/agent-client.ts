@@ -173,8 +173,9 @@ export class AgentClient {
     await this.callIfKnown({ method: 'PUT', path: '/v1/successors', body: { addresses } });
   }
 
-  async restart(): Promise<void> {
-    await this.call({ method: 'POST', path: '/v1/restart', timeoutMs: RESTART_TIMEOUT_MS });
+  /** With `kill` the engine gets no time to shut down. Agents of earlier versions give it 15 s all the same. */
+  async restart({ kill = false } = {}): Promise<void> {
+    await this.call({ method: 'POST', path: `/v1/restart${kill ? '?kill' : ''}`, timeoutMs: RESTART_TIMEOUT_MS });
   }
 
   /** Stops the engine permanently, after it has handed over leadership. The agent keeps running and reports `stopped`. */

@@ -4,6 +4,7 @@ import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
 import { hostPortOf, type RecoveryMode } from '../../protocol/index.js';
 import { restartWithNewOptions } from '../configuration/new-options.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
+import { restartEngine } from '../engine/restart.js';
 import type { AgentHome } from '../home.js';
 import { assertHasKeys, isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { assertMayRestart } from '../peers/ask-peers.js';
@@ -23,7 +24,15 @@ export async function restart(node: Node): Promise<void> {
   await assertMayRestart(node);
   if (node.memory.get().kept) return await restartWithNewOptions(node);
   writeConfiguration(node);
-  await node.supervisor.restart();
+  await restartEngine(node);
+  await awaitAnswer(node);
+}
+
+/** Restarts an engine that hangs, and so would not hand over leadership if it were asked to end. */
+export async function killAndRestart(node: Node): Promise<void> {
+  assertHasKeys(node);
+  writeConfiguration(node);
+  await node.supervisor.restartAtOnce();
   await awaitAnswer(node);
 }
 

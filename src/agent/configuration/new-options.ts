@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { EngineUnreachable } from '../../engine/client/errors.js';
 import { QuorateError, type RuntimeConfiguration, reasonOf } from '../../protocol/index.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
+import { restartEngine } from '../engine/restart.js';
 import { type Node, writeConfiguration } from '../node.js';
 import { type AgentState, inForce } from '../state.js';
 
@@ -40,7 +41,7 @@ export async function restartWithNewOptions(node: Node): Promise<void> {
   const { kept } = memory.get();
   memory.update({ kept: undefined });
   writeConfiguration(node);
-  await supervisor.restart();
+  await restartEngine(node);
   const reason = await failureOf(node);
   if (reason === null) return;
   memory.update({ kept });

@@ -21,7 +21,7 @@ export interface EngineSupervisor {
   stop(): Promise<void>;
   restart(): Promise<void>;
   /**
-   * Kills and restarts an engine that has no clients yet. This saves the 500 ms that a leader sleeps when asked to end.
+   * Kills and restarts an engine that hangs, or has no clients yet: a leader sleeps 500 ms when asked to end.
    */
   restartAtOnce(): Promise<void>;
   /** Makes the engine read its certificates again (SIGHUP). Nothing happens while none runs. */

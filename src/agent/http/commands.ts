@@ -28,7 +28,7 @@ import { ceremony } from '../commands/ceremony.js';
 import { configure, enrol } from '../commands/configure.js';
 import { forgetInitialization, initialization, initialize, withdrawInitialization } from '../commands/initialize.js';
 import { join } from '../commands/join.js';
-import { leave, open, recover, restart, wipe } from '../commands/lifecycle.js';
+import { killAndRestart, leave, open, recover, restart, wipe } from '../commands/lifecycle.js';
 import { logsCommand } from '../commands/logs.js';
 import { status } from '../commands/status.js';
 import { startTrial, stopTrial } from '../commands/trial.js';
@@ -74,7 +74,11 @@ export function agentCommands(node: Node): Route[] {
       path: '/v1/operators',
       answer: change(async (body) => writeOperators(node.home, operatorsRequest.parse(body).keys)),
     },
-    { method: 'POST', path: '/v1/restart', answer: change(() => whileAside(node, () => restart(node))) },
+    {
+      method: 'POST',
+      path: '/v1/restart',
+      answer: change((_, query) => whileAside(node, () => (query.has('kill') ? killAndRestart(node) : restart(node)))),
+    },
     { method: 'POST', path: '/v1/leave', answer: change(() => whileAside(node, () => leave(node))) },
   ];
   return [...everybody, ...(node.identity.role === 'seal' ? sealCommands(node, change) : memberCommands(node, change))];

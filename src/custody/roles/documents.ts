@@ -139,6 +139,8 @@ const operatorRules: PolicyRules = {
   'sys/storage/raft/promote': ['update'],
   'sys/storage/raft/demote': ['update'],
   'sys/step-down': ['update', 'sudo'],
+  // Paths and clients of the requests for which a step-down would wait, without headers or bodies.
+  'sys/in-flight-req': ['read'],
   // Rotating the encryption key changes no token, share or secret.
   'sys/key-status': ['read'],
   'sys/rotate': ['update', 'sudo'],

@@ -16,3 +16,4 @@ export type { CallOptions, Dial, EngineTls } from './options.js';
 export { enginePath } from './path.js';
 export type { RekeyApi } from './rekey.js';
 export type { SealStatus } from './seal.js';
+export type { OpenRequest } from './system.js';

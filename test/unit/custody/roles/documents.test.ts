@@ -40,6 +40,7 @@ describe('the policies', () => {
       'sys/storage/raft/promote',
       'sys/storage/raft/demote',
       'sys/step-down',
+      'sys/in-flight-req',
       'sys/key-status',
       'sys/rotate',
     ]);
