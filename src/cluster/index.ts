@@ -131,7 +131,9 @@ export {
   type VersionTrial,
 } from './steps/context.js';
 export { correctSettings } from './steps/keep-settings.js';
-export { listAs, remove, stepDown } from './steps/membership.js';
+export { stepDown } from './steps/leadership.js';
+export { listAs, remove } from './steps/membership.js';
+export { awaitOpenRequests } from './steps/open-requests.js';
 export { revokeForGood, setUp } from './steps/secure.js';
 export { localSnapshot, SNAPSHOT_MS, snapshot, untilIntact } from './steps/snapshot.js';
 export { assertSecretsSaved } from './steps/unsaved-secrets.js';

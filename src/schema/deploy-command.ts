@@ -40,3 +40,9 @@ export interface HandOver {
 
 /** Variable in which whoever starts an operation says who approved it. It is kept in the journal. */
 export const APPROVED_BY = 'QUORATE_APPROVED_BY';
+
+/** Variable that `heal` and `compact` set for the provider, which then leaves the user's settings as they are. */
+export const REPAIR_ONLY = 'QUORATE_REPAIR_ONLY';
+
+/** The one entry of a cluster's `drift` that keeps them from repeating the last deploy. */
+export const UNFINISHED_DEPLOY = 'it has the configuration of a deploy that did not finish';

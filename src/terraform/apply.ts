@@ -66,12 +66,14 @@ const outputValues = z.record(
  * Applies exactly this plan and shows its progress.
  *
  * @param approved who approved it, for the journal; undefined when nobody did
+ * @param variables further variables for the provider
  */
 export async function applyPlan(
   plan: StackPlan,
   view: ApplyView,
   onInterrupt: () => void,
   approved?: string,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<Applied> {
   const started = performance.now();
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-progress-'));
@@ -105,7 +107,7 @@ export async function applyPlan(
   try {
     const args = ['apply', '-input=false', '-json', plan.file];
     const { provider, dir } = plan;
-    const own = { [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
+    const own = { ...variables, [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
     const env = { ...own, ...(await provider.variablesToApply()) };
     const onStart = (pid: number) => {
       provider.handOver(pid, own);

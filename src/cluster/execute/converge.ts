@@ -9,10 +9,13 @@ import {
   noteAfterStep,
   noteBeforeStep,
   noteObservation,
+  type PlanContext,
+  planContextOf,
   planned,
   Repetition,
   type StepOutcome,
 } from '../plan/index.js';
+import { isRollout } from '../plan/rollout.js';
 import { SettingsCheck } from '../settings/check.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
@@ -61,8 +64,9 @@ type Running = Convergence & {
 export async function converge(convergence: Convergence): Promise<Observation> {
   const hook = new HookRun();
   try {
-    const { access, spec } = convergence;
-    const [plugins, settings] = [new PluginCheck(access, spec.image_plugins), new SettingsCheck(access, spec)];
+    const { access, spec, isRepair } = convergence;
+    const plugins = new PluginCheck(access, spec.image_plugins);
+    const settings = new SettingsCheck(access, spec, 'configure', isRepair ? 'own' : 'all');
     return await untilConverged({ ...convergence, hook, plugins, settings, repetition: new Repetition() });
   } finally {
     hook.stop();
@@ -86,12 +90,8 @@ async function untilConverged(convergence: Running): Promise<Observation> {
     if (engine !== undefined && leading !== undefined && leading !== engine) convergence.settings.forget();
     engine = leading ?? engine;
     const now = Date.now();
-    const { plan: next, opState: noted } = planned(
-      desired,
-      observation.observed,
-      capabilitiesNow(spec, observation.observed),
-      now,
-    );
+    const capabilities = capabilitiesNow(spec, observation.observed);
+    const { plan: next, opState: noted } = planned(desired, observation.observed, capabilities, now);
     opState = noted;
     if (next.kind === 'held' || next.kind === 'refused') {
       await memory.write(opState);
@@ -105,6 +105,7 @@ async function untilConverged(convergence: Running): Promise<Observation> {
     const repeated = convergence.repetition.judge(
       observation.observed,
       head.map(({ step }) => step),
+      { desired, capabilities },
     );
     if (repeated !== null) throw problemError(repeated);
     if (head.some(({ step }) => isMutating(step))) {
@@ -118,7 +119,10 @@ async function untilConverged(convergence: Running): Promise<Observation> {
       opState = await runHead({ ...convergence, pauseMs }, head, opState, memory);
       leaderlessSince = null;
     } catch (error) {
-      if (!isLeaderless(error)) throw error;
+      if (!isLeaderless(error)) {
+        await repairBeforeFailing(convergence, head, planContextOf(desired, observation.observed, capabilities, now));
+        throw error;
+      }
       leaderlessSince ??= now;
       if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
       opState = await memory.read();
@@ -126,6 +130,18 @@ async function untilConverged(convergence: Running): Promise<Observation> {
     }
     await memory.write(opState);
   }
+}
+
+/** A setting that cannot be corrected fails the deploy, but only after lost voters are replaced. */
+async function repairBeforeFailing(
+  convergence: Running,
+  failed: readonly PlannedStep[],
+  ctx: PlanContext,
+): Promise<void> {
+  if (convergence.isRepair || failed[0]?.step.type !== 'keep-settings' || ctx.bootstrapping || isRollout(ctx)) return;
+  if (ctx.members.size === 0 || ctx.established.every((id) => ctx.live.has(id))) return;
+  convergence.progress('a setting could not be applied: repairing the members first');
+  await converge({ ...convergence, isRepair: true });
 }
 
 async function observeAgain(

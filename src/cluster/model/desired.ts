@@ -1,4 +1,4 @@
-import type { AutopilotSettings, EngineRelease, SealType } from '../../schema/index.js';
+import type { AutopilotSettings, EngineRelease, SealType, Step } from '../../schema/index.js';
 
 /** A machine that Terraform made and wants to be a member. Its slot tells whether it votes (`isNonVoter`). */
 export interface DesiredNode {
@@ -109,6 +109,15 @@ export function isInForce(wanted: AutopilotSettings, present: AutopilotSettings)
   return Object.entries(wanted).every(
     ([name, value]) => value === 0 || present[name as keyof AutopilotSettings] === value,
   );
+}
+
+/** What a step writes to autopilot. The executor, the plan's projection and the tests' model all take it from here. */
+export function autopilotChange(
+  step: Extract<Step, { type: 'hold' | 'release' | 'settle' }>,
+): Partial<AutopilotSettings> {
+  if (step.type === 'settle')
+    return Object.fromEntries(Object.entries(step.settings).filter(([, value]) => value !== 0));
+  return { cleanupDeadServers: false, serverStabilizationTime: step.type === 'hold' ? step.seconds : 1 };
 }
 
 /** How many voters have to agree: a majority of all that are configured, dead ones included. */

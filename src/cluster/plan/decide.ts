@@ -33,7 +33,7 @@ import { reviveMembers } from './stages/revive.js';
 import { checkWayBack, judgeNewcomers } from './stages/roll-back.js';
 import { secure } from './stages/secure.js';
 import { keepSettings } from './stages/settings.js';
-import { reportRollback, settle } from './stages/settle.js';
+import { relaxAutopilot, reportRollback, settle } from './stages/settle.js';
 import { takeSnapshot } from './stages/snapshot.js';
 import { dropSuperseded } from './stages/superseded.js';
 import { sweepOrphans } from './stages/sweep.js';
@@ -56,6 +56,7 @@ export const STAGES: readonly Stage[] = [
   confirmKeys,
   keepSettings,
   secure,
+  relaxAutopilot,
   checkWayBack,
   judgeNewcomers,
   reviveMembers,

@@ -67,8 +67,10 @@ export function noteAfterStep(opState: OperationState, step: Step, outcome: Step
       return forgetLife(opState, step.node);
     case 'hold':
       return { ...opState, hold: { leader: step.leader, seconds: step.seconds } };
-    case 'release':
     case 'settle':
+      if (step.settings.serverStabilizationTime === opState.hold?.seconds) return opState;
+      return { ...opState, hold: null };
+    case 'release':
       return { ...opState, hold: null };
     case 'snapshot':
       return {

@@ -1,5 +1,5 @@
 import type { Step } from '../../schema/index.js';
-import { type Observed, PRODUCTION_AUTOPILOT, type RaftServer } from '../model/index.js';
+import { autopilotChange, type Observed, PRODUCTION_AUTOPILOT, type RaftServer } from '../model/index.js';
 import { noteObservation } from './memory.js';
 import {
   changeAutopilot,
@@ -118,11 +118,9 @@ export function projectMembershipStep(observed: Observed, step: Step, context: P
     case 'remove':
       return without(observed.cluster?.active === step.node ? newLeader(observed, [step.node]) : observed, step.node);
     case 'hold':
-      return changeAutopilot(observed, { serverStabilizationTime: step.seconds, cleanupDeadServers: false });
     case 'release':
-      return changeAutopilot(observed, { serverStabilizationTime: 1, cleanupDeadServers: false });
     case 'settle':
-      return changeAutopilot(observed, step.settings);
+      return changeAutopilot(observed, autopilotChange(step));
     case 'promote':
     case 'demote':
       return observed.cluster?.active === step.node

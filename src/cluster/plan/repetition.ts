@@ -1,5 +1,7 @@
 import { describeStep, type Step, type StepType } from '../../schema/index.js';
 import { isMutating, type Observed, type PlanProblem } from '../model/index.js';
+import { effectsOf } from './effects.js';
+import type { ProjectionContext } from './projected.js';
 
 /**
  * How often a step may run while nothing changes; once if it is not listed. Autopilot can miss a promotion or a
@@ -35,7 +37,7 @@ export class Repetition {
    *
    * @returns why the convergence has to end here; null when it continues
    */
-  judge(observed: Observed, steps: readonly Step[]): PlanProblem | null {
+  judge(observed: Observed, steps: readonly Step[], context: ProjectionContext): PlanProblem | null {
     this.#isLed = observed.cluster !== null;
     const counted = steps.filter((step) => this.#isCounted(step));
     if (counted.length === 0 && this.#unchanged.size === 0) return null;
@@ -47,7 +49,7 @@ export class Repetition {
       const inAll = this.#inAll.get(`${nameOf(step)} ${picture}`) ?? 0;
       return times >= (TIMES[step.type] ?? 1) || inAll >= TIMES_IN_ALL;
     });
-    return again === undefined ? null : problemOf(again);
+    return again === undefined ? null : problemOf(observed, again, context);
   }
 
   /** Counts a step that was carried out. A step that failed may be tried again. */
@@ -66,10 +68,15 @@ export class Repetition {
   }
 }
 
-function problemOf(step: Step): PlanProblem {
+function problemOf(observed: Observed, step: Step, context: ProjectionContext): PlanProblem {
+  const unchanged =
+    step.type === 'step-down'
+      ? [`the leader is still ${step.node}`]
+      : effectsOf(observed, step, context).map(({ name, from, to }) => `${name} is still ${from} instead of ${to}`);
+  const detail = unchanged.length > 0 ? `: ${unchanged.join('; ')}` : '';
   return {
     code: 'QRT-STEP-REPEATED',
-    message: `The step "${describeStep(step)}" was carried out, but had no effect and is planned again.`,
+    message: `The step "${describeStep(step)}" was carried out, but had no effect and is planned again${detail}.`,
     fix: 'Check the logs of the leader and of the named node with `quorate logs ENV`. Nothing was left half done: fix the cause, then deploy again.',
   };
 }

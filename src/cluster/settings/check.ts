@@ -8,7 +8,7 @@ import { compareSettings, compareStackSettings } from './reconcile.js';
 /** Answers of an engine that does not know the role, or the CA of its certificate. */
 const REFUSALS = [400, 403];
 
-export type SettingsScope = 'all' | 'stack';
+export type SettingsScope = 'all' | 'stack' | 'own';
 
 /** Compares the engine's settings with the declared ones: once per operation, and again after a step wrote them. */
 export class SettingsCheck {
@@ -24,7 +24,7 @@ export class SettingsCheck {
      * @default 'configure', which can also correct them
      */
     private readonly role: 'configure' | 'observer' = 'configure',
-    /** `stack` leaves out the settings that Quorate needs for itself. @default 'all' */
+    /** `stack` leaves out the settings that Quorate needs for itself, and `own` all others. @default 'all' */
     private readonly scope: SettingsScope = 'all',
   ) {}
 
@@ -55,7 +55,7 @@ export class SettingsCheck {
   async #poll(address: string): Promise<readonly string[] | null> {
     try {
       const engine = await this.access.logins.as(this.role, address);
-      const context = { access: this.access, spec: this.spec };
+      const context = { access: this.access, spec: this.spec, isRepair: this.scope === 'own' };
       if (this.scope === 'stack') return await compareStackSettings(context, engine);
       return await compareSettings(context, engine, this.role === 'observer' ? null : undefined);
     } catch (error) {

@@ -26,16 +26,18 @@ import { differencesOf, mend, type Setting } from './setting.js';
 interface SettingsContext {
   readonly access: Pick<ClusterAccess, 'store' | 'signer'>;
   readonly spec: ClusterSpec;
+  /** Leaves out all but Quorate's own settings. @default false */
+  readonly isRepair?: boolean;
 }
 
 /** How the engine differs from what is declared. Changes nothing. @param hidden see {@link differencesOf} */
 export async function compareSettings(
-  { access, spec }: SettingsContext,
+  { access, spec, isRepair }: SettingsContext,
   engine: EngineClient,
   hidden?: string | null,
 ): Promise<readonly string[]> {
   const reach = both(declaredBy(spec), await readDeclared(access.store));
-  return await differencesOf(engine, await settingsOf(spec, access.signer, reach), hidden);
+  return await differencesOf(engine, await settingsOf(spec, access.signer, reach, isRepair), hidden);
 }
 
 /** Like {@link compareSettings}, for the audit device and what the stack declares: not Quorate's own policies and roles. */
@@ -60,12 +62,12 @@ export async function keepSettings(
   engine: EngineClient,
   report: (difference: string) => void,
 ): Promise<void> {
-  const { access, spec } = context;
-  const declared = declaredBy(spec);
-  const reach = both(declared, await readDeclared(access.store));
+  const { access, spec, isRepair } = context;
+  const reach = both(declaredBy(spec), await readDeclared(access.store));
+  const declared = isRepair ? reach : declaredBy(spec);
   try {
     await writeDeclared(access.store, reach);
-    await mend(engine, await settingsOf(spec, access.signer, reach), report);
+    await mend(engine, await settingsOf(spec, access.signer, reach, isRepair), report);
     // The policy of `configure` itself loses the names that were removed, but only after their removal.
     if (!isDeepStrictEqual(reach, declared))
       await mend(engine, await settingsOf(spec, access.signer, declared), report);
@@ -73,7 +75,7 @@ export async function keepSettings(
   } catch (error) {
     throw error instanceof EngineError && error.status === 403 ? refused(spec, error) : error;
   }
-  const left = await differencesOf(engine, await settingsOf(spec, access.signer, declared));
+  const left = await differencesOf(engine, await settingsOf(spec, access.signer, declared, isRepair));
   if (left.length > 0) throw notKept(spec, left);
 }
 
@@ -101,8 +103,14 @@ function notKept({ environment }: ClusterSpec, left: readonly string[]): Quorate
  * what lets the role `configure` change the rest.
  *
  * @param reach names of the user's policies and auth methods that `configure` may change: those declared now or before
+ * @param onlyOwn leaves out what the members do not need
  */
-export async function settingsOf(spec: ClusterSpec, signer: Signer, reach: Declared): Promise<readonly Setting[]> {
+export async function settingsOf(
+  spec: ClusterSpec,
+  signer: Signer,
+  reach: Declared,
+  onlyOwn = false,
+): Promise<readonly Setting[]> {
   const authorities = await signer.authorities();
   const selection = { admin: spec.custody.type === 'lab' };
   const plugins = spec.image_plugins ?? [];
@@ -117,6 +125,12 @@ export async function settingsOf(spec: ClusterSpec, signer: Signer, reach: Decla
       role.name === 'agent' ? nodesRoleSetting(role, nodes) : roleSetting(role),
     ),
     ...(await renewalSettings(spec, signer)),
+    ...(onlyOwn ? [] : userSettings(spec, reach)),
+  ];
+}
+
+function userSettings(spec: ClusterSpec, reach: Declared): readonly Setting[] {
+  return [
     auditSocketSetting(spec),
     ...policySettings(spec),
     ...issuerSettings(spec),

@@ -16,6 +16,8 @@ export interface StepContext {
   readonly lock: HeldLock;
   readonly signal: AbortSignal;
   readonly progress: (line: string, phase?: string) => void;
+  /** Corrects only Quorate's own settings: a user's policy may have been changed in an emergency. @default false */
+  readonly isRepair?: boolean;
 }
 
 /** What a command needs to observe the cluster before it does anything. It holds no lock and changes nothing. */

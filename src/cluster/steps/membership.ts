@@ -24,15 +24,6 @@ export async function listAs({ raft }: EngineClient, id: string, role: 'voter' |
   });
 }
 
-/** Makes this node step down if it still is the leader, so that a repeated step never moves leadership twice. */
-export async function stepDown({ access }: StepContext, id: string): Promise<void> {
-  const machine = (await access.platform.machines()).find((candidate) => candidate.id === id);
-  if (!machine) return;
-  const client = await access.logins.connect('operator', machine.address);
-  if ((await client.health()).code !== 200) return;
-  await (await access.logins.as('operator', machine.address)).stepDown();
-}
-
 /** The engine answers "already a non-voter" and "not a non-voter" for unknown ids, too: the configuration decides. */
 function ifAlready(context: StepContext, id: string, voter: boolean): (error: unknown) => Promise<void> {
   return async (error) => {

@@ -3,6 +3,7 @@ import { type AutopilotSettings, PORTS, type Step } from '../../schema/index.js'
 import type { HookRun } from '../execute/hook-run.js';
 import { coreMounts } from '../execute/plugins-in-use.js';
 import { formerSharesFor } from '../keys/shares.js';
+import { autopilotChange } from '../model/index.js';
 import { namespaceWarning } from '../namespaces.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
 import { restoreSnapshot } from '../restore/restore-snapshot.js';
@@ -12,7 +13,9 @@ import { configure, renewSealToken } from './configure.js';
 import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
 import { confirmKeys, initialize } from './initialize.js';
 import { correctSettings } from './keep-settings.js';
-import { demote, promote, remove, stepDown } from './membership.js';
+import { restartIfHung, stepDown } from './leadership.js';
+import { demote, promote, remove } from './membership.js';
+import { awaitOpenRequests } from './open-requests.js';
 import { secure } from './secure.js';
 import { snapshot } from './snapshot.js';
 import { assertSavedIn, assertSecretsSaved, leads } from './unsaved-secrets.js';
@@ -46,18 +49,18 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       if (await leads(context, await addressOf(context, step.node))) {
         await assertSecretsSaved(context);
         await warnOfNamespaces(context);
+        await awaitOpenRequests(context, step.node, await activeEngine(context));
       }
       return await (await platform.agent(step.node)).restart();
     case 'wake':
+      if (step.ifHung) return await restartIfHung(context, step.node);
       return await (await platform.agent(step.node)).restart();
     case 'reset':
       return await reset(context, step.node, step.member);
     case 'hold':
-      return await setAutopilot(context, { serverStabilizationTime: step.seconds });
     case 'release':
-      return await setAutopilot(context, { serverStabilizationTime: 1 });
     case 'settle':
-      return await setAutopilot(context, step.settings);
+      return await setAutopilot(context, autopilotChange(step));
     case 'prove':
       return await prove(context, step.node);
     case 'admit':
@@ -74,8 +77,9 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       await assertSecretsSaved(context);
       await warnOfNamespaces(context);
       await nameSuccessors(context, step.node);
-      return await stepDown(context, step.node);
+      return void (await stepDown(context, step.node));
     case 'remove':
+      if (step.isLeader) await awaitOpenRequests(context, step.node, await activeEngine(context));
       return await remove(context, step.node);
     case 'sweep':
       return await platform.sweep(step.node);
@@ -194,7 +198,10 @@ export async function migrateSeal(
   context: StepContext,
   { node, from, to }: Extract<Step, { readonly type: 'migrate-seal' }>,
 ): Promise<void> {
-  if (await leads(context, await addressOf(context, node))) await assertSecretsSaved(context);
+  if (await leads(context, await addressOf(context, node))) {
+    await assertSecretsSaved(context);
+    await awaitOpenRequests(context, node, await activeEngine(context));
+  }
   await configure(context, node);
   const agent = await context.access.platform.agent(node);
   if (from === to || (await agent.status()).configuration.restart_needed) await agent.restart();

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { addressOf, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
+import { addressOf, awaitOpenRequests, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
@@ -151,6 +151,8 @@ export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: 
   let view = await observe();
   if (view.leader === node) {
     view = await ledFor(ctx, adoption, STEP_DOWN_SLEEP);
+    if (view.leader === node) await awaitOpenRequests(ctx, node, view.engine);
+    view = await observe();
     if (view.leader === node) await view.engine.stepDown();
     const next = async () => {
       const observed = await observe();

@@ -1,7 +1,7 @@
 // One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
 
 import { type ClusterSpec, list, type Observation } from '../../cluster/index.js';
-import { type Environment, notDeployed, observeCluster, observeWithSettings } from '../../environment/index.js';
+import { type Environment, notDeployed, observeCluster } from '../../environment/index.js';
 import { type CommandIO, interruptible } from '../../lib/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import { foresee, runOperation } from '../job/run.js';
@@ -116,13 +116,5 @@ async function repairMembers(
 ): Promise<string | null> {
   const steps = await foresee(environment, spec, 'heal', repairJob, run.signal);
   if (steps.length === 0) return null;
-  const differences = (await observeWithSettings(environment))?.observation.observed.differences ?? [];
-  if (differences.length > 0) {
-    throw new QuorateError(
-      'QRT-HEAL-MORE',
-      `settings of the engine were changed manually, and a repair would revert them: ${differences.join('; ')}`,
-      `Deploy from the project, where you see the full plan: ${deployCommand(environment.name)}.`,
-    );
-  }
   return (await runOperation(environment, spec, 'heal', repairJob, run)).repaired;
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { CREATED_ROLES } from '../../platforms/resources/index.js';
-import { runsOn } from '../../schema/index.js';
+import { runsOn, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { generationsIn } from '../../terraform/generations.js';
 
 const values = z.record(z.string(), z.unknown());
@@ -26,7 +26,7 @@ const PER_MACHINE = [...CREATED_ROLES]
   .filter(([, role]) => ['machine', 'member', 'attachment'].includes(role))
   .map(([type]) => type);
 
-/** Attributes of the cluster that change when a machine is replaced. `drift` is none of them: a person has to see it. */
+/** Attributes of the cluster that change when a machine is replaced. */
 const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
 
 /**
@@ -95,7 +95,9 @@ function clusterChanges(
   slots: readonly string[],
 ): readonly string[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])];
-  const changed = names.filter((name) => !FOLLOWING.includes(name) && !isDeepStrictEqual(before[name], after[name]));
+  // Settings that were changed manually do not block a repair.
+  const allowed = [before['drift']].flat().includes(UNFINISHED_DEPLOY) ? FOLLOWING : [...FOLLOWING, 'drift'];
+  const changed = names.filter((name) => !allowed.includes(name) && !isDeepStrictEqual(before[name], after[name]));
   const [old, fresh] = [membersOf(before), membersOf(after)];
   const members = [...new Set([...Object.keys(old), ...Object.keys(fresh)])].filter((slot) => {
     if (!slots.includes(slot)) return !isDeepStrictEqual(old[slot], fresh[slot]);

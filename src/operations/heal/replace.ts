@@ -4,6 +4,7 @@ import { providerPackage, writeImpliedMirror } from '../../distribution/index.js
 import { type Environment, findProjectDir, terraformLockHolder } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
 import type { CommandIO } from '../../lib/index.js';
+import { REPAIR_ONLY } from '../../schema/index.js';
 import { currentHolder } from '../../state/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
@@ -65,6 +66,7 @@ export async function replaceMachines(
       new LinesView(note),
       () => undefined,
       `as for the deploy of ${when}, repeated`,
+      { [REPAIR_ONLY]: '1' },
     );
     for (const problem of applied.problems) note(problem);
     note(`${stack.name}: ${applied.succeeded ? 'healthy again' : 'failed'} after ${applied.seconds.toFixed(0)} s`);

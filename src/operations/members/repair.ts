@@ -1,9 +1,9 @@
 import type { JobContext } from '../../cluster/index.js';
-import { capabilitiesNow, contextOnceLed, converge, isInForce, isMutating, plan } from '../../cluster/index.js';
-import { deployCommand, describeStep, QuorateError, type Step, type StepType } from '../../schema/index.js';
+import { capabilitiesNow, contextOnceLed, converge, isMutating, plan } from '../../cluster/index.js';
+import { deployCommand, describeStep, QuorateError, type StepType } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 
-/** Steps that make a member of the last deploy what it was. They change neither settings, versions, seal nor leader. */
+/** Steps that make a member of the last deploy what it was. They change neither versions, seal nor leader. */
 const REPAIRS: readonly StepType[] = [
   'start',
   'wake',
@@ -36,7 +36,7 @@ export interface Repaired {
 export const repairJob: Preparation<Repaired> = async (context): Promise<Job<Repaired>> => {
   const needed = await neededRepair(context);
   if (needed === null) return { steps: [], conclude: async () => ({ repaired: null }) };
-  const run = async (ctx: Parameters<typeof converge>[0]) => void (await converge(ctx));
+  const run = async (ctx: Parameters<typeof converge>[0]) => void (await converge({ ...ctx, isRepair: true }));
   return { steps: [{ step: { type: 'repair' }, reason: needed, run }], conclude: async () => ({ repaired: needed }) };
 };
 
@@ -46,11 +46,10 @@ async function neededRepair(context: JobContext): Promise<string | null> {
   const next = plan(desired, observed, capabilitiesNow(context.spec, observed), now);
   if (next.kind === 'nothing') return null;
   if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.fix);
-  const settings = observed.cluster?.membership?.autopilot;
-  const isSettled = settings === undefined || isInForce(desired.autopilot, settings);
-  // Joiners need other settings of autopilot, which are put back. Settings that somebody else changed are not ours.
-  const isRepair = (step: Step) => REPAIRS.includes(step.type) && (step.type !== 'settle' || isSettled);
-  const other = next.steps.find(({ step }) => isMutating(step) && !isRepair(step));
+  const changes = next.steps.filter(({ step }) => isMutating(step));
+  // A repair resets autopilot, but other settings of autopilot alone are nothing to repair.
+  const isOnlyDrift = changes.every(({ step }) => step.type === 'settle');
+  const other = changes.find(({ step }) => isOnlyDrift || !REPAIRS.includes(step.type));
   if (other === undefined) return next.steps[0]?.reason ?? null;
   throw new QuorateError(
     'QRT-HEAL-MORE',

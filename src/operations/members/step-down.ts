@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { PlanContext } from '../../cluster/index.js';
+import type { Convergence, PlanContext } from '../../cluster/index.js';
 import {
   assertLed,
   assertOneVersion,
@@ -10,12 +10,14 @@ import {
   remember,
   STEP_DOWN_SLEEP,
   stepDown,
+  unseal,
   whoServes,
 } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
 const SUCCESSION_MS = 30_000;
+const RETURN_MS = 120_000;
 
 /** Who led, and who is the leader now. */
 export interface LeadershipMove {
@@ -23,6 +25,8 @@ export interface LeadershipMove {
   readonly to: string;
   /** From the request until another node was seen to lead, milliseconds. */
   readonly duration_ms: number;
+  /** Set if the former leader was blocked, so that its engine had to be restarted. */
+  readonly restarted?: true;
 }
 
 /** The active node gives up leadership. Which voter follows it cannot be chosen. */
@@ -37,9 +41,10 @@ export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise
     steps: leadershipMove(planContext, from, reason, (made) => {
       move = made;
     }),
-    conclude: async () => {
-      if (move) return move;
-      throw new Error('leadership has moved once the step has run');
+    conclude: async (ctx) => {
+      if (!move) throw new Error('leadership has moved once the step has run');
+      if (move.restarted) await bringBack(ctx, planContext, move);
+      return move;
     },
   };
 };
@@ -58,19 +63,40 @@ export function leadershipMove(
       reason,
       run: async (ctx) => {
         await assertSecretsSaved(ctx);
-        await remember(ctx, (opState) => ({ ...opState, lastLeadershipMoveAt: Date.now() }));
-        const asked = performance.now();
-        await stepDown(ctx, from);
+        const noteMove = () => remember(ctx, (opState) => ({ ...opState, lastLeadershipMoveAt: Date.now() }));
+        await noteMove();
+        const { askedAt = performance.now(), restarted = false } = (await stepDown(ctx, from)) ?? {};
+        // Again, because the step may have waited for open requests.
+        await noteMove();
         const to = await awaitContext(ctx, {
           what: `have a leader other than ${from}`,
           deadlineMs: SUCCESSION_MS,
           seen: ({ leader }) => (leader !== null && leader !== from ? leader : undefined),
           last: whoServes,
         });
-        moved?.({ from, to, duration_ms: Math.round(performance.now() - asked) });
+        moved?.({ from, to, duration_ms: Math.round(performance.now() - askedAt), ...(restarted && { restarted }) });
       },
     },
   ];
+}
+
+/** Waits until a former leader that was restarted serves again. @throws QuorateError `QRT-UNSEAL-NEEDED` */
+async function bringBack(ctx: Convergence, { desired }: PlanContext, { from, to }: LeadershipMove): Promise<void> {
+  if (desired.seal === 'shamir' && !desired.unattendedUnseal) {
+    throw new QuorateError(
+      'QRT-UNSEAL-NEEDED',
+      `${to} is the leader; ${from} had to be restarted, and is sealed`,
+      `Let each share holder run: quorate unseal ${desired.environment}.`,
+    );
+  }
+  ctx.progress(`${to} is the leader; waiting for ${from} to serve again`);
+  if (desired.seal === 'shamir') await unseal(ctx, from);
+  await awaitContext(ctx, {
+    what: `have ${from} as a live voter again`,
+    deadlineMs: RETURN_MS,
+    seen: ({ live }) => live.has(from) || undefined,
+    last: whoServes,
+  });
 }
 
 /** A node that stepped down sleeps for ten seconds: a second move meanwhile leaves the cluster without a leader. */

@@ -8,7 +8,7 @@ import { assertSameName } from '../../operations/deploy/unchangeable.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
 import { wantedReturn } from '../../operations/rollback/restore-cost.js';
-import { hasSecondary, QuorateError } from '../../schema/index.js';
+import { hasSecondary, QuorateError, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import {
   driftOf,
@@ -107,7 +107,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
           ...(lacksLogin ? ['the login for plans is missing'] : []),
           ...(due === null ? [] : [due]),
           ...(stranded.length > 0 ? ['former members have snapshots that fit on no member'] : []),
-          ...(isLeftOver ? ['it has the configuration of a deploy that did not finish'] : []),
+          ...(isLeftOver ? [UNFINISHED_DEPLOY] : []),
         ],
         observed.spec,
         observed.observation,

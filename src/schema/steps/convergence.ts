@@ -54,8 +54,8 @@ export type Step =
   | { readonly type: 'unseal'; readonly node: string }
   /** Starts an engine whose process is stopped. */
   | { readonly type: 'start'; readonly node: string }
-  /** Restarts an engine that runs and answers nothing, such as a leader that hangs and still leads raft. */
-  | { readonly type: 'wake'; readonly node: string }
+  /** Restarts an engine that runs and answers nothing, or gets no log. With `ifHung`, one that is merely slow is spared. */
+  | { readonly type: 'wake'; readonly node: string; readonly ifHung?: true }
   /** Restarts an engine in place, so that it uses its new configuration. */
   | { readonly type: 'restart'; readonly node: string }
   /**
@@ -82,7 +82,7 @@ export type Step =
   /** Takes leadership from this node, once. */
   | { readonly type: 'step-down'; readonly node: string }
   /** Removes a peer from the raft configuration; its process keeps running until the removal is confirmed. `finding` says why a new voter failed verification. */
-  | { readonly type: 'remove'; readonly node: string; readonly finding?: string }
+  | { readonly type: 'remove'; readonly node: string; readonly finding?: string; readonly isLeader?: true }
   /** Stops and wipes a machine that is in no Terraform state, once it is confirmed to be no member. */
   | { readonly type: 'sweep'; readonly node: string }
   /** Takes the pre-upgrade snapshot and verifies it. */

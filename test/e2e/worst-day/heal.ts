@@ -40,15 +40,16 @@ export function healing({ lab, access }: SharedLab): void {
     expect(before.nodes.filter(({ id }) => ids.includes(id))).toHaveLength(2);
   });
 
-  test('leaves it to a person when the engine was changed by hand as well', async () => {
+  test('replaces it when autopilot was changed by hand as well', async () => {
     const before = await lab.status();
     const leader = before.nodes.find(({ id }) => id === before.leader);
-    await (await access.admin(leader?.address ?? '')).autopilot.configure({ max_trailing_logs: 4_711 });
+    await (await access.admin(leader?.address ?? '')).autopilot.configure({
+      cleanup_dead_servers: true,
+      min_quorum: 3,
+    });
     await loseMachine(access, before.nodes.find(({ id }) => id !== before.leader)?.id ?? '');
     const { exitCode, text } = await heal('--patience', '0');
-    expect({ exitCode, text }).toMatchObject({ exitCode: 4, text: expect.stringContaining('drift') });
-    expect((await lab.status()).healthy).toBe(false);
-    await lab.deploy();
+    expect(exitCode, text).toBe(0);
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
   });
 }

@@ -22,7 +22,7 @@ export const moveLeadership: Stage = (ctx) => {
   // Vault panics on what OpenBao writes, and one of two voters is no quorum. A leader that is removed steps down.
   if (voters.length === 2 && isLedByOther(ctx)) {
     const reason = `${leader} could not follow the new engine, which needs its vote until it is removed`;
-    return step('move-leadership', { type: 'remove', node: leader }, reason);
+    return step('move-leadership', { type: 'remove', node: leader, isLeader: true }, reason);
   }
   return moveFrom(ctx, leader, `${leader} is the last old voter and is the leader`);
 };

@@ -24,7 +24,10 @@ function promoteByName(ctx: PlanContext, waiting: readonly string[]): Decision {
     (node) => ({ type: 'promote', node }),
     (node) => `${node} is verified and is to be a voter`,
   );
-  return asked ?? awaitVotes(ctx, waiting);
+  // A promoted node still waits for the stabilization time, which somebody may have raised since the join.
+  const stabilization = ctx.observed.cluster?.membership?.autopilot.serverStabilizationTime ?? 0;
+  const isDelayed = stabilization > ctx.desired.autopilot.serverStabilizationTime;
+  return asked ?? (isDelayed ? releaseHold(ctx, waiting) : awaitVotes(ctx, waiting));
 }
 
 function releaseHold(ctx: PlanContext, waiting: readonly string[]): Decision {

@@ -2,6 +2,19 @@ import { isInForce } from '../../model/index.js';
 import { list } from '../context.js';
 import { held, type Stage, step } from '../decision.js';
 
+/** Resets limits that are stricter than the stack's before any node is judged by them. A hold on joiners stays. */
+export const relaxAutopilot: Stage = ({ observed, desired: { autopilot: wanted }, bootstrapping }) => {
+  const current = observed.cluster?.membership?.autopilot;
+  if (current === undefined || bootstrapping) return null;
+  const { lastContactThreshold, maxTrailingLogs, serverStabilizationTime } = current;
+  if (lastContactThreshold >= wanted.lastContactThreshold && maxTrailingLogs >= wanted.maxTrailingLogs) return null;
+  return step(
+    'secure',
+    { type: 'settle', settings: { ...wanted, serverStabilizationTime } },
+    'autopilot has stricter limits than the stack, and may report healthy nodes as unhealthy',
+  );
+};
+
 /** Sets autopilot back to the settings for the time between operations. */
 export const settle: Stage = ({ observed, desired }) => {
   const settings = observed.cluster?.membership?.autopilot;

@@ -19,7 +19,7 @@ export function wakeLeader(ctx: PlanContext): Decision | null {
   const clusterId = 'clusterId' in custody ? custody.clusterId : '';
   if (hanging === undefined || !nodes.some((node) => isServing(node, clusterId))) return null;
   const reason = `${hanging.id} does not answer, and no other node becomes the leader`;
-  return step('initialize', { type: 'wake', node: hanging.id }, reason);
+  return step('initialize', { type: 'wake', node: hanging.id, ifHung: true }, reason);
 }
 
 /** Restarts a member that hangs after another node was elected: otherwise it would stay a voter that never votes. */

@@ -7,11 +7,12 @@ export function observe(world: World): Observed {
   const nodes = [...world.nodes.values()].map((node) => observeNode(world, node));
   const active = raft?.leader ?? null;
   const reachable = active !== null && world.now >= world.node(active).cutUntil && !world.node(active).hangs;
+  const isTooStrict = raft !== null && (raft.settings.lastContactThreshold < 2 || raft.settings.maxTrailingLogs < 2);
   const servers: RaftServer[] = [...(raft?.servers ?? [])].map(([id, { voter }]) => ({
     id,
     address: id,
     voter,
-    healthy: world.serves(id),
+    healthy: world.serves(id) && (id === active || !isTooStrict),
   }));
   // A closed listener refuses the operator's certificate, also on the leader.
   const readable = world.secured && active !== null && world.node(active).listener === 'public';

@@ -64,7 +64,7 @@ export function converge(world: World, desired: Desired, weather: Weather, stage
       return decision.problem.code;
     }
     const steps = decision.steps.map(({ step }) => step);
-    const repeated = repetition.judge(observed, steps);
+    const repeated = repetition.judge(observed, steps, { desired, capabilities });
     // Only trying shows that shares do not unseal a node. Any other step without effect is the planner's mistake.
     const isFutile = steps.some((step) => step.type === 'unseal' && world.node(step.node).defect === 'no-unseal');
     if (repeated !== null && isFutile) return repeated.code;

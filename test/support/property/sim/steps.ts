@@ -1,3 +1,4 @@
+import { autopilotChange } from '../../../../src/cluster/model/index.js';
 import type { Step } from '../../../../src/schema/steps/convergence.js';
 import { loseLeader, startProcess, stopProcess, wipe } from './process.js';
 import { removePeer } from './raft.js';
@@ -136,16 +137,10 @@ function runOnCluster(world: World, step: Step): void {
       return;
     case 'hold':
     case 'release':
-    case 'settle': {
+    case 'settle':
       needLeader(world);
-      if (raft === null) return;
-      const time = { hold: step.type === 'hold' ? step.seconds : 0, release: 1 };
-      raft.settings =
-        step.type === 'settle'
-          ? { ...step.settings, minQuorum: step.settings.minQuorum || raft.settings.minQuorum }
-          : { ...raft.settings, cleanupDeadServers: false, serverStabilizationTime: time[step.type] };
+      if (raft !== null) raft.settings = { ...raft.settings, ...autopilotChange(step) };
       return;
-    }
     case 'hook':
       world.hook = { state: 'running', rollout: step.rollout };
       world.hookEndsAt = world.now + HOOK_TIME;

@@ -156,7 +156,7 @@ describe('without a leader', () => {
   test('a leader that answers nothing is restarted, but only once, and only if another node answers', () => {
     const opState = { ...down.opState, waiting: { key: 'leader', since: NOW - 21_000 } };
     const hanging: Observed = { ...withReport(down, 'b-1', { healthCode: null, sealed: null }), opState };
-    expect(decided(desired(OLD), hanging)).toBe('wake b-1');
+    expect(decided(desired(OLD), hanging)).toBe('wake b-1 ifHung');
     const woken = { ...opState, nodes: { 'b-1': { ...NO_NODE_RECORD, startAskedAt: NOW } } };
     expect(decided(desired(OLD), { ...hanging, opState: woken })).toBe('wait leader');
     const slow = OLD.reduce((observed, id) => withReport(observed, id, { healthCode: null, sealed: null }), hanging);
@@ -170,7 +170,7 @@ describe('without a leader', () => {
       (observed, id) => withReport(observed, id, { healthCode: null, sealed: null }),
       down,
     );
-    expect(decided(desired(OLD), { ...silent, opState })).toBe('wake b-1');
+    expect(decided(desired(OLD), { ...silent, opState })).toBe('wake b-1 ifHung');
   });
 
   test('stopped engines are started', () => {

@@ -50,13 +50,13 @@ test('expired certificates are named at once, and no engine is taken for hung', 
 
 test('an engine with damaged data is not taken for hung between its start and its crash', () => {
   const faults = [{ kind: 'data', since: '', reason: 'invalid database' }] as const;
-  expect(decided(desired(IDS), leaderless(21_000, SILENT))).toBe('wake a-1');
+  expect(decided(desired(IDS), leaderless(21_000, SILENT))).toBe('wake a-1 ifHung');
   expect(fixFor(leaderless(61_000, { ...SILENT, faults }))).toContain('recover quorum prod');
 });
 
 test('a silent leader of a slow cluster gets more time before it is restarted', () => {
   expect(decided(desired(IDS, SLOW), leaderless(59_000, SILENT))).toBe('wait leader');
-  expect(decided(desired(IDS, SLOW), leaderless(61_000, SILENT))).toBe('wake a-1');
+  expect(decided(desired(IDS, SLOW), leaderless(61_000, SILENT))).toBe('wake a-1 ifHung');
 });
 
 test('a firewall is named once when the voters run and find no leader', () => {

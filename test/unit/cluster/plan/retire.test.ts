@@ -144,7 +144,7 @@ describe('the leader', () => {
       const observed = withReport(all, 'a-1', { release: { name: 'vault', version: '1.21.4' }, version: '1.21.4' });
       return decided(desired(ids, { engine }), observed);
     };
-    expect(beside(['b-1'])).toBe('remove a-1');
+    expect(beside(['b-1'])).toBe('remove a-1 isLeader');
     expect(beside(['b-1', 'c-1', 'd-1'])).toBe('step-down a-1');
   });
 

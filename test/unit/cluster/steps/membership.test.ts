@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { demote, promote, remove, stepDown } from '../../../../src/cluster/steps/membership.js';
+import { demote, promote, remove } from '../../../../src/cluster/steps/membership.js';
 import { reset } from '../../../../src/cluster/steps/run-step.js';
 import { prove } from '../../../../src/cluster/steps/verify-write.js';
 import { EngineError } from '../../../../src/engine/index.js';
@@ -48,27 +48,6 @@ describe('a change of membership', () => {
     await expect(promote(led({ [B]: true }, { promote: refused(403) }).steps, B)).rejects.toMatchObject({
       status: 403,
     });
-  });
-});
-
-describe('a step down', () => {
-  const steppedDown = (code: number) => {
-    const moves: string[] = [];
-    const node = engine(code, { stepDown: async () => void moves.push(A) });
-    return { steps: context({ engines: { [A]: node } }), moves };
-  };
-
-  it('takes leadership from a node that has it', async () => {
-    const { steps, moves } = steppedDown(200);
-    await stepDown(steps, A);
-    expect(moves).toEqual([A]);
-  });
-
-  it('is not requested from a node that is a standby already, or gone', async () => {
-    const { steps, moves } = steppedDown(429);
-    await stepDown(steps, A);
-    await stepDown(steps, 'd-00000004');
-    expect(moves).toEqual([]);
   });
 });
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { machineAddress, otherChanges } from '../../../../src/operations/heal/only-replaces.js';
+import { UNFINISHED_DEPLOY } from '../../../../src/schema/index.js';
 import { realPlanText } from '../../../support/review/plans.js';
 
 const others = (name: string, slots: readonly string[]) => otherChanges(JSON.parse(realPlanText(name)), slots);
@@ -79,4 +80,13 @@ it('finds the machine of a node, in a lab and on AWS', () => {
     change: { actions: ['no-op'], before: { id: 'i-0123456789abcdef0' }, after: {} },
   };
   expect(machineAddress({ resource_changes: [instance] }, 'c-9abcdef0')).toBe('aws_instance.machines["c"]');
+});
+
+it('lets settings that were changed manually pass, but not an unfinished deploy', () => {
+  const drifted = (...drift: string[]) => {
+    const change = { actions: ['update'], before: { drift }, after: { drift: [] } };
+    return otherChanges({ resource_changes: [{ address: 'cluster', type: 'quorate_cluster', change }] }, []);
+  };
+  expect(drifted('autopilot has other settings', 'policy app is missing')).toEqual([]);
+  expect(drifted(UNFINISHED_DEPLOY)).toEqual(['cluster: drift']);
 });
