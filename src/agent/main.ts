@@ -17,7 +17,9 @@ import {
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
 import { AuditShipper } from './audit/ship.js';
 import { keepPublishing } from './aws/keep-publishing.js';
+import { keepCheckingBackground } from './background/keep-checking.js';
 import { keepRenewing } from './certificate/renew.js';
+import { keepCheckingServed } from './certificate/served.js';
 import { cloudOf, giveEngineItsTokens } from './cloud.js';
 import { boot } from './commands/lifecycle.js';
 import { removeLeftoverTrial, trialSocket } from './commands/trial.js';
@@ -138,6 +140,8 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
       showCertificate();
       await node.supervisor.reload();
     });
+    keepCheckingServed(node);
+    keepCheckingBackground(node);
     keepTaking(node);
     keepCopying(node);
     if (replicates) keepReplicating(node, ports);

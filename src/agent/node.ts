@@ -43,6 +43,8 @@ export interface Node {
   snapshots: SnapshotState | null;
   /** The newest snapshot on this disk, while this node does not lead. */
   keptSnapshot?: AgentStatus['kept_snapshot'];
+  /** The engine's failing background work, while this node is the leader. */
+  background?: AgentStatus['background'];
   readonly replicas: Replicas;
   unreplicated?: AgentStatus['unreplicated_snapshots'];
   /** Runs whatever starts, stops or changes the engine, one at a time. */

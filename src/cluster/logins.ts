@@ -1,5 +1,6 @@
-import { type Dial, EngineClient } from '../engine/index.js';
+import { type Dial, EngineClient, EngineError, type EngineUnreachable, MfaRequired } from '../engine/index.js';
 import { CERTIFICATE_MOUNT, hostPortOf, ipOf, PORTS } from '../schema/index.js';
+import type { LoginFailure } from './model/index.js';
 
 /** One of our client certificates, and the CA that signed the servers' certificates (PEM). */
 export interface ClientIdentity {
@@ -12,6 +13,7 @@ interface Session {
   readonly client: EngineClient;
   readonly token: string;
   readonly expires: number;
+  readonly identityPolicies: readonly string[];
 }
 
 /** How to connect to an address that is not a node's own. */
@@ -50,7 +52,12 @@ export class Logins {
     const client = await this.connect(role, address, through);
     const grant = await client.cert(CERTIFICATE_MOUNT).login(role);
     const expires = Date.now() + grant.lease_duration * 1000;
-    const session = { client: client.withToken(grant.client_token), token: grant.client_token, expires };
+    const session = {
+      client: client.withToken(grant.client_token),
+      token: grant.client_token,
+      expires,
+      identityPolicies: grant.identity_policies ?? [],
+    };
     this.sessions.set(key, session);
     return session.client;
   }
@@ -80,6 +87,22 @@ export class Logins {
     });
     this.plain.set(key, client);
     return client;
+  }
+
+  /** Classifies an error of {@link as}, or of a request of the client that it returned. */
+  failure(role: string, address: string, error: EngineError | EngineUnreachable): LoginFailure {
+    const { path, message: reason } = error;
+    if (error instanceof MfaRequired) return { role, kind: 'mfa', reason };
+    const status = error instanceof EngineError ? error.status : null;
+    const isLogin = path === `auth/${CERTIFICATE_MOUNT}/login`;
+    if (status !== 403) return { role, kind: isLogin && status === 400 ? 'rejected' : 'failed', reason };
+    if (isLogin) return { role, kind: 'forbidden', reason };
+    const added = this.sessions.get(`${role}@${address}`)?.identityPolicies.join(', ');
+    return {
+      role,
+      kind: 'denied',
+      reason: added ? `${reason}; its entity or groups add the policies ${added}` : reason,
+    };
   }
 
   /** Drops every token. After a restore the engine no longer knows them. */

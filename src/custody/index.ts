@@ -28,7 +28,7 @@ export { initialize } from './sealed/initialize.js';
 export { reencrypted } from './sealed/reencrypt.js';
 export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';
 export { SealedStore } from './sealed/sealed-store.js';
-export { bundle, type EnrolledIdentity, type Signer } from './signer.js';
+export { type Authorities, bundle, type EnrolledIdentity, type Signer } from './signer.js';
 export { adoptKeyPair, deleteKeyPair, ensureKeyPair, readKeyPair } from './working/key-pairs.js';
 export {
   forgetFormerNamesKeys,
@@ -49,5 +49,5 @@ export { storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';
 export { selfSigned } from './x509/authority.js';
 export { isBoundTo } from './x509/end-certificate.js';
-export { certificatesOf, type SignCa } from './x509/issued-chain.js';
-export { acceptableFor, namesLacking, requestForNames } from './x509/names-certificate.js';
+export { certificatesOf, pathToRoot, type SignCa } from './x509/issued-chain.js';
+export { acceptableFor, chainOf, namesLacking, requestForNames } from './x509/names-certificate.js';

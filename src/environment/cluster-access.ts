@@ -83,9 +83,12 @@ export async function observeWithSettings(
   let namespaces: readonly SealableNamespace[] = [];
   const observed = await withObservation(environment, async (access, spec, opState) => {
     const observation = await observeWithRetry(access, spec, opState, progress);
-    const differences = await new SettingsCheck(access, spec, 'configure', scope).differences(observation);
+    const check = new SettingsCheck(access, spec, 'configure', scope);
+    const differences = await check.differences(observation);
     namespaces = await sealableNamespaces(access, observation);
-    return { ...observation, observed: { ...observation.observed, differences } };
+    const { cluster } = observation.observed;
+    const refused = cluster && check.refusal && { cluster: { loginFailure: check.refusal, ...cluster } };
+    return { ...observation, observed: { ...observation.observed, ...refused, differences } };
   });
   return observed && { ...observed, namespaces };
 }

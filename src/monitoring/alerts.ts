@@ -1,4 +1,10 @@
-import { engineName, type ReleaseData, releasesWithGap, shippedReleaseData } from '../schema/index.js';
+import {
+  type BackgroundKind,
+  engineName,
+  type ReleaseData,
+  releasesWithGap,
+  shippedReleaseData,
+} from '../schema/index.js';
 import { jobOf } from './scrape.js';
 
 /** An alert as people see it, and the condition that raises it. Texts may contain templates of Prometheus. */
@@ -36,7 +42,12 @@ export function recordings(environment: string): Readonly<Record<string, string>
 
 /** All alerts of an environment, the most urgent first. */
 export function alerts(environment: string, releases: ReleaseData = shippedReleaseData()): readonly Alert[] {
-  return [...quorumAlerts(environment), ...nodeAlerts(environment), ...careAlerts(environment, releases)];
+  return [
+    ...quorumAlerts(environment),
+    ...nodeAlerts(environment),
+    ...backgroundAlerts(environment),
+    ...careAlerts(environment, releases),
+  ];
 }
 
 const REPAIRS = 'README.md#troubleshooting';
@@ -170,7 +181,7 @@ function nodeAlerts(environment: string): Alert[] {
       when: `(${of('quorate_certificate_not_after_seconds')} > 0) - time() < 14 * 86400`,
       during: '1h',
       summary: 'The certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}',
-      meaning: 'The node should have renewed it. Once it expires, no other node and no client connects to it.',
+      meaning: 'It was not renewed, or a CA in its chain expires. Then no other node and no client connects to it.',
       guide: 'certificates.md',
     },
     {
@@ -180,8 +191,47 @@ function nodeAlerts(environment: string): Alert[] {
       during: '1h',
       summary:
         'The certificate that {{ $labels.node }} shows to clients has {{ $value | humanizePercentage }} of its lifetime left',
-      meaning: 'A deploy or `quorate certs renew` should have renewed it. Once it expires, no client connects.',
+      meaning:
+        'It was not renewed by a deploy or `quorate certs renew`, or a CA in its chain expires. Then no client connects.',
       guide: 'certificates.md',
+    },
+  ];
+}
+
+function backgroundAlerts(environment: string): Alert[] {
+  const { of } = selectors(environment);
+  const failing = (kind: BackgroundKind) =>
+    ({
+      severity: 'warning',
+      when: `max by (environment) (${of('quorate_background_failures', `,kind="${kind}"`)}) > 0`,
+      during: '5m',
+      guide: 'monitoring.md#background-work-that-fails',
+    }) as const;
+  const details = `\`npx quorate status ${environment}\` shows the mount and the error.`;
+  return [
+    {
+      ...failing('revocation'),
+      name: 'QuorateRevocationsFailing',
+      summary: `${environment} cannot revoke {{ $value | humanize }} leases`,
+      meaning: `The quorum is not in danger, but expired credentials may still work. ${details}`,
+    },
+    {
+      ...failing('rotation'),
+      name: 'QuorateRotationsFailing',
+      summary: `${environment} cannot rotate {{ $value }} static roles`,
+      meaning: `The quorum is not in danger, but old passwords stay in use. ${details}`,
+    },
+    {
+      ...failing('crl'),
+      name: 'QuorateCrlStale',
+      summary: `A CRL of ${environment} was not rebuilt`,
+      meaning: `The quorum is not in danger, but clients that check an expired CRL reject its issuer's certificates. ${details}`,
+    },
+    {
+      ...failing('periodic'),
+      name: 'QuoratePeriodicTaskFailing',
+      summary: `A periodic task of a mount of ${environment} fails`,
+      meaning: `The quorum is not in danger, but the mount does not clean up or roll back. ${details}`,
     },
   ];
 }

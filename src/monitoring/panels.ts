@@ -137,6 +137,12 @@ export const HISTORY: readonly Panel[] = [
     unit: 'short',
   },
   {
+    title: 'Failing background work',
+    description: 'Leases, static roles, CRLs and periodic tasks; `quorate status` shows the mount and the error',
+    series: { '{{kind}}': `max by (kind) (quorate_background_failures${E})` },
+    unit: 'short',
+  },
+  {
     title: 'Audit log that is not shipped yet',
     description: 'Nothing where the stack ships no audit log',
     series: { [NODE]: `quorate_audit_unshipped_bytes${E}` },

@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import { auditState } from './audit.js';
+import { backgroundState } from './background.js';
+import { chainSummary } from './certificate-chain.js';
 import { peer } from './configuration.js';
 import { identityDocument } from './identity.js';
 import { engineRelease } from './names.js';
@@ -112,20 +114,18 @@ export const agentStatus = z.object({
   disk: z.object({ free_bytes: z.number(), size_bytes: z.number() }).nullable().default(null),
   /** Size of the file with the engine's data; agents of earlier versions, and those of empty nodes, do not send it. */
   data_bytes: z.number().optional(),
-  /** Serial of the certificate in use and its end of validity (ISO 8601). */
+  /** Serial of the certificate in use, and the earliest expiry in its chain (ISO 8601). */
   certificate: z
     .object({
       serial: z.string(),
       not_after: z.string(),
+      limited_by: chainSummary.shape.limited_by,
       /** Why the node's last attempt to renew it failed; null when it succeeded or none was necessary. */
       failure: z.string().nullable().default(null),
     })
     .nullable(),
   /** The certificate of the stack's own names; null or left out when the node has none. Times in ISO 8601. */
-  names_certificate: z
-    .object({ serial: z.string(), not_before: z.string(), not_after: z.string() })
-    .nullable()
-    .optional(),
+  names_certificate: chainSummary.nullable().optional(),
   /** Agents of earlier versions do not send it. */
   peer_seal: peerSealStatus.optional(),
   listener: listenerMode,
@@ -149,6 +149,8 @@ export const agentStatus = z.object({
   unreplicated_snapshots: z.object({ count: z.number(), reason: z.string().nullable() }).optional(),
   /** State of the shipping of the audit log; null when it is not shipped. */
   audit: auditState.nullable().default(null),
+  /** Only from the leader; agents of earlier versions do not send it. */
+  background: backgroundState.optional(),
   /** What keeps the node from taking part; agents of earlier versions do not look. */
   faults: z.array(nodeFault).default([]),
   engine: z.object({

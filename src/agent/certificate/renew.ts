@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { writeDurably } from '../../lib/atomic-file.js';
-import { CERTIFICATE_MOUNT, RENEWAL_MOUNT, reasonOf } from '../../protocol/index.js';
+import { CERTIFICATE_MOUNT, certificatesIn, RENEWAL_MOUNT, reasonOf } from '../../protocol/index.js';
 import { certificateRequest } from '../keys/keys.js';
 import { isEnrolled, type Node } from '../node.js';
 
@@ -57,12 +57,6 @@ function assertUsable(issued: string, ca: string, keyFile: string): X509Certific
     throw new Error("this node does not trust the CA of the cluster's issuer");
   }
   return leaf;
-}
-
-function certificatesIn(pem: string): X509Certificate[] {
-  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
-    (one) => new X509Certificate(one),
-  );
 }
 
 /** The names in the certificate, in the order that the node's policy on the engine demands. */

@@ -41,7 +41,8 @@ export function logsCommand(node: Pick<Node, 'home' | 'log' | 'faults'>): Route[
 
 const EMPTY: FilePart = { start: 0, bytes: Buffer.alloc(0) };
 
-async function lastPage(path: string, count: number): Promise<LogPage> {
+/** The last lines of the engine's log. */
+export async function lastPage(path: string, count: number): Promise<LogPage> {
   const part = completeLines((await readLogFile(path, PAGE_BYTES)) ?? EMPTY);
   const lines = logLines(fromFirstLine(part));
   const rotated = lines.length < count && part.start === 0 ? await readLogFile(`${path}.1`, PAGE_BYTES) : null;
@@ -49,7 +50,7 @@ async function lastPage(path: string, count: number): Promise<LogPage> {
 }
 
 /** A rotation copies the log to `.1` and truncates it: the rest of the copy is read first, then the log from its start. */
-async function nextPage(path: string, cursor: string): Promise<LogPage> {
+export async function nextPage(path: string, cursor: string): Promise<LogPage> {
   const current = await pageAfter(path, cursor);
   if (current) return current;
   const rotated = await pageAfter(`${path}.1`, cursor);

@@ -1,7 +1,7 @@
-import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentStatus, digestOf, PROTOCOL_VERSION } from '../../protocol/index.js';
+import { servedChain } from '../certificate/served.js';
 import { isEnrolled, type Node } from '../node.js';
 import { signatureOf } from '../state.js';
 
@@ -35,7 +35,7 @@ function read(node: Node): OwnFiles {
       format: PROTOCOL_VERSION,
     },
     certificate: certificate(node),
-    names_certificate: namesCertificate(node),
+    names_certificate: existsSync(node.home.tls.names) ? servedChain(node, node.home.tls.names) : null,
   };
 }
 
@@ -57,19 +57,8 @@ function dataOf({ home }: Node): Pick<AgentStatus, 'data_bytes'> {
   }
 }
 
-function namesCertificate({ home }: Node): AgentStatus['names_certificate'] {
-  if (!existsSync(home.tls.names)) return null;
-  const { serialNumber, validFrom, validTo } = new X509Certificate(readFileSync(home.tls.names));
-  const [not_before, not_after] = [validFrom, validTo].map((time) => new Date(time).toISOString());
-  return { serial: serialNumber, not_before: String(not_before), not_after: String(not_after) };
-}
-
 function certificate(node: Node): AgentStatus['certificate'] {
   if (!isEnrolled(node)) return null;
-  const parsed = new X509Certificate(readFileSync(node.home.tls.certificate));
-  return {
-    serial: parsed.serialNumber,
-    not_after: new Date(parsed.validTo).toISOString(),
-    failure: node.renewalFailure,
-  };
+  const { serial, not_after, limited_by } = servedChain(node, node.home.tls.certificate);
+  return { serial, not_after, ...(limited_by && { limited_by }), failure: node.renewalFailure };
 }

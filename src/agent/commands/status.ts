@@ -79,6 +79,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     kept_snapshot: node.keptSnapshot,
     unreplicated_snapshots: node.unreplicated,
     audit: node.audit.state,
+    ...(answers.is_leader && { background: node.background }),
     faults: [...node.faults.all],
     engine: {
       ...answers,

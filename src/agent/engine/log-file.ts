@@ -66,12 +66,15 @@ export function tailOf(path: string, bytes = TAIL_BYTES): string {
 /** The engines' logger writes a value of several lines below its entry: `  error=`, then each line after `  | `. */
 const CONTINUATION = /(?:\n {2}(?:\| ?|(?=\w+=)))+/g;
 
+/** The entries in these lines of the log, each on one line and in the standard format. */
+export function logEntries(lines: readonly string[]): string[] {
+  return lines.map(standard).join('\n').replace(CONTINUATION, ' ').split('\n');
+}
+
 /** The last error in the log as one line, or null. */
 export function lastErrorLine(path: string): string | null {
   return (
-    tailOf(path)
-      .replace(CONTINUATION, ' ')
-      .split('\n')
+    logEntries(tailOf(path).split('\n'))
       .filter((line) => COMPLAINT.test(line))
       .at(-1)
       ?.slice(0, 500) ?? null

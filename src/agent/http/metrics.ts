@@ -1,5 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { hasSecondary, isSecondary } from '../../protocol/index.js';
+import { backgroundKind, hasSecondary, isSecondary, lifetimeLeft } from '../../protocol/index.js';
 import { status } from '../commands/status.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
@@ -35,11 +35,18 @@ const failures = gauge(
   'quorate_requests_failed',
   'Requests that the engine failed to answer since it started, counted on the leader; on OpenBao those that it could not audit',
 );
+// Metrics need no token, so they do not name the mount.
+const background = new Gauge({
+  name: 'quorate_background_failures',
+  help: 'Leases, static roles, CRLs or periodic tasks for which this kind of background work fails; only on the leader',
+  labelNames: ['kind'],
+  registers: [registry],
+});
 const restarts = gauge('quorate_engine_restarts', 'Engine restarts since this agent started');
 const appliedIndex = gauge('quorate_raft_applied_index', 'Last raft entry applied by this node');
 const certificateEnd = gauge(
   'quorate_certificate_not_after_seconds',
-  'When the certificate expires, seconds since 1970',
+  'When the certificate or a CA in its chain expires, seconds since 1970',
 );
 const namesCertificateLeft = gauge(
   'quorate_names_certificate_left',
@@ -96,12 +103,15 @@ export async function metrics(node: Node): Promise<string> {
   const counted = engine.is_leader ? await leaderCounts(node) : null;
   setKnown(leases, counted?.leases);
   setKnown(failures, counted?.failures);
+  background.reset();
+  for (const kind of rest.background ? backgroundKind.options : []) background.set({ kind }, 0);
+  for (const { kind, count } of rest.background?.failures ?? []) background.inc({ kind }, count);
   setKnown(diskFree, rest.disk?.free_bytes);
   setKnown(diskSize, rest.disk?.size_bytes);
   restarts.set(engine.restarts);
   appliedIndex.set(engine.applied_index ?? 0);
   certificateEnd.set(rest.certificate ? Date.parse(rest.certificate.not_after) / 1000 : 0);
-  setKnown(namesCertificateLeft, rest.names_certificate && leftOf(rest.names_certificate));
+  setKnown(namesCertificateLeft, rest.names_certificate && lifetimeLeft(rest.names_certificate, Date.now()));
   snapshotPeriod.set(configuration?.snapshots?.every ?? 0);
   const { newest, size, duration_ms, failure, uncopied } = rest.snapshots ?? NO_SNAPSHOTS;
   snapshotTaken.set(newest ? Date.parse(newest) / 1000 : 0);
@@ -115,11 +125,6 @@ export async function metrics(node: Node): Promise<string> {
   auditRoom.set(rest.audit?.room_s ?? Number.NaN);
   auditRefusing.set(rest.audit?.refusing ? 1 : 0);
   return await registry.metrics();
-}
-
-function leftOf({ not_before, not_after }: { readonly not_before: string; readonly not_after: string }): number {
-  const [begin, end] = [Date.parse(not_before), Date.parse(not_after)];
-  return Math.max(0, end - Date.now()) / (end - begin);
 }
 
 function setKnown(metric: Gauge, value: number | null | undefined): void {

@@ -7,6 +7,7 @@ import type {
   NodeFault,
   SealType,
 } from '../../schema/index.js';
+import type { LoginFailure } from './login-failure.js';
 import type { HookState, OperationState, Pause, RaftServer } from './operation-state.js';
 
 /** State of a machine, as the platform reports it. Only `gone` and `stopped` verify that nothing runs on it (law 9). */
@@ -56,6 +57,8 @@ export interface ObservedCluster {
   readonly activeSince: number;
   readonly appliedIndex: number;
   readonly membership: Membership | null;
+  /** Why Quorate could not read the membership or the settings. @default it could, or did not try */
+  readonly loginFailure?: LoginFailure;
 }
 
 /** One observation of everything, taken before each step. */
@@ -163,8 +166,10 @@ export function nodeReport(status: AgentStatus, init: InitState['state']): NodeR
     hasData: engine.has_data,
     lastError: engine.last_error,
     faults: status.faults,
+    // Nodes trust their own CA, whatever has expired above it.
     ...(status.certificate &&
-      Date.parse(status.certificate.not_after) < Date.parse(status.agent.time) && { certificateExpired: true }),
+      Date.parse(status.certificate.limited_by?.leaf_not_after ?? status.certificate.not_after) <
+        Date.parse(status.agent.time) && { certificateExpired: true }),
     snapshotTime: status.snapshots?.duration_ms ?? null,
     ...(status.held_client_ms_ago !== undefined && { heldClientAgo: status.held_client_ms_ago }),
     init,

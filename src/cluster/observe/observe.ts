@@ -83,7 +83,11 @@ export async function observeWithRetry(
     progress?.(`no answer from ${silent.join(', ')}: asking again …`);
     observation = await observe(access, spec, opState);
   }
-  return observation;
+  const leader = leaderOf(observation);
+  if (observation.observed.cluster?.loginFailure?.kind !== 'failed' || leader?.status?.faults.length)
+    return observation;
+  progress?.(`the login to ${leader?.machine.id} failed: trying again …`);
+  return await observe(access, spec, opState);
 }
 
 /** The node that was asked to initialize, reported as gone when the platform no longer has it: planning must know. */
@@ -114,17 +118,20 @@ async function observeCluster(
     active: leader.machine.id,
     activeSince: engine.active_since === null ? Date.now() : Date.parse(engine.active_since),
     appliedIndex: engine.applied_index ?? 0,
-    membership: secured ? await membershipOf(access, leader.machine.address) : null,
+    ...(secured ? await membershipOf(access, leader.machine.address) : { membership: null }),
   };
 }
 
 /** Null while the active node refuses the reader's login: just after an election, or when it has lost its vote. */
-async function membershipOf(access: ClusterView, address: string): Promise<Membership | null> {
+async function membershipOf(
+  access: ClusterView,
+  address: string,
+): Promise<Pick<ObservedCluster, 'membership' | 'loginFailure'>> {
   try {
-    return await readMembership(await access.logins.as(access.reader, address));
+    return { membership: await readMembership(await access.logins.as(access.reader, address)) };
   } catch (error) {
-    if (error instanceof EngineError || error instanceof EngineUnreachable) return null;
-    throw error;
+    if (!(error instanceof EngineError || error instanceof EngineUnreachable)) throw error;
+    return { membership: null, loginFailure: access.logins.failure(access.reader, address, error) };
   }
 }
 

@@ -1,6 +1,6 @@
 // A node that did not answer in time is unknown, not down (law 9): the workstation or its network may be the slow part.
 import { deployCommand } from '../../schema/index.js';
-import { hasLeft, type Observed, type ObservedNode, type PlanProblem, quorumOf } from '../model/index.js';
+import { hasLeft, loginProblem, type Observed, type ObservedNode, type PlanProblem, quorumOf } from '../model/index.js';
 import { list } from './context.js';
 import { isProvenDead } from './node-state.js';
 
@@ -48,9 +48,11 @@ export function leaderProblem(observed: Observed, environment: string, consequen
   const fix = `\`quorate status ${environment}\` shows what is wrong with the nodes.`;
   if (observed.cluster === null)
     return { code: 'QRT-NO-LEADER', message: `no node is active, and ${consequence}`, fix };
+  const { active, loginFailure } = observed.cluster;
+  if (loginFailure) return { ...loginProblem(loginFailure, active, environment), code: 'QRT-MEMBERSHIP-UNREADABLE' };
   return {
     code: 'QRT-MEMBERSHIP-UNREADABLE',
-    message: `${observed.cluster.active} is active, but did not report the membership`,
+    message: `${active} is active, but did not report the membership`,
     fix: `Try again. If it lasts, ${fix}`,
   };
 }

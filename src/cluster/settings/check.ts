@@ -1,5 +1,6 @@
 import { EngineError, EngineUnreachable } from '../../engine/index.js';
 import type { ClusterAccess } from '../access.js';
+import type { LoginFailure } from '../model/index.js';
 import { leaderOf, type Observation } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { haveTheImage } from './plugins.js';
@@ -14,6 +15,8 @@ export type SettingsScope = 'all' | 'stack' | 'own';
 export class SettingsCheck {
   #found: readonly string[] | null = null;
   #hasOldMembers = false;
+  /** Why the engine last refused the role, if it did. */
+  refusal: LoginFailure | undefined;
 
   constructor(
     private readonly access: Pick<ClusterAccess, 'store' | 'signer' | 'logins'>,
@@ -61,6 +64,8 @@ export class SettingsCheck {
     } catch (error) {
       if (error instanceof EngineUnreachable) return null;
       if (!(error instanceof EngineError)) throw error;
+      const failure = this.access.logins.failure(this.role, address, error);
+      if (failure.kind !== 'failed') this.refusal = failure;
       return this.role === 'configure' && REFUSALS.includes(error.status) ? ['role configure cannot log in'] : null;
     }
   }

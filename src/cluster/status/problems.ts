@@ -170,53 +170,6 @@ function sealServer({ seal_server, environment }: Input): Problem[] {
   ];
 }
 
-/** A certificate lasts ninety days. It is reported this long before its end, enough to notice after a long holiday. */
-const NOTICE_MS = 21 * 24 * 3600_000;
-
-/** Nodes whose certificate ends soon, or has ended: then nobody can connect to them any more. */
-export function expiringCertificates(
-  { nodes }: Pick<Observation, 'nodes'>,
-  environment: string,
-  now: number,
-): Problem[] {
-  return nodes.flatMap(({ machine, status }) => {
-    const end = status?.certificate?.not_after;
-    if (end === undefined || Date.parse(end) - now > NOTICE_MS) return [];
-    const why = status?.certificate?.failure ? `; it could not be renewed: ${status.certificate.failure}` : '';
-    const when = Date.parse(end) > now ? 'ends' : 'ended';
-    return [
-      {
-        code: 'QRT-CERTIFICATE-EXPIRES',
-        message: `the certificate of ${machine.id} ${when} at ${end}${why}`,
-        fix: `Run \`quorate certs renew ${environment}\`; nothing restarts.`,
-      },
-    ];
-  });
-}
-
-/** The part of its lifetime before which another CA's certificate has to be renewed; deploys do it sooner. */
-const LAST_PART = 1 / 4;
-
-/** Whether the certificate of the stack's own names ends soon, or has ended, on any node. */
-export function expiringNames(
-  { nodes }: Pick<Observation, 'nodes'>,
-  { environment, names }: Pick<ClusterSpec, 'environment' | 'names'>,
-  now: number,
-): Problem[] {
-  const shown = nodes.flatMap(({ status }) => status?.names_certificate ?? []);
-  const [first] = shown.toSorted((a, b) => Date.parse(a.not_after) - Date.parse(b.not_after));
-  if (first === undefined) return [];
-  const [begin, end] = [Date.parse(first.not_before), Date.parse(first.not_after)];
-  if (end - now > Math.min(NOTICE_MS, (end - begin) * LAST_PART)) return [];
-  return [
-    {
-      code: 'QRT-CERTIFICATE-EXPIRES',
-      message: `the certificate of ${names?.join(', ')} ${end > now ? 'ends' : 'ended'} at ${first.not_after}`,
-      fix: `Run \`quorate certs renew ${environment}\`; nothing restarts. It says why there is no new one.`,
-    },
-  ];
-}
-
 /** A leader change may skip one snapshot, but not two. */
 const PERIODS = 2;
 /** Added to the periods: time to take a snapshot and to notice it. */

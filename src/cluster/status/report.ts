@@ -30,9 +30,8 @@ import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { compareVersions } from '../versions.js';
 import { causeOf, withCause } from './cause.js';
+import { expiringCertificates, expiringNames } from './certificates.js';
 import {
-  expiringCertificates,
-  expiringNames,
   fullDisks,
   problemsOf,
   removed,

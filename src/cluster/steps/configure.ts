@@ -1,6 +1,11 @@
-import { X509Certificate } from 'node:crypto';
-import { namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
-import { asKeptBy, credentialsIdOf, type EngineRelease, type RuntimeConfiguration } from '../../schema/index.js';
+import { chainOf, namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
+import {
+  asKeptBy,
+  credentialsIdOf,
+  type EngineRelease,
+  type RuntimeConfiguration,
+  unserved,
+} from '../../schema/index.js';
 import { NO_OP_STATE } from '../model/index.js';
 import type { Observation } from '../observe/observe.js';
 import { OpStateStore } from '../op-state-store.js';
@@ -26,7 +31,7 @@ export async function configure({ access, spec }: Pick<StepContext, 'access' | '
   const named = wanted.named && (await namesCertificate(access.working));
   await agent.configure({
     ...(await withStorage(access, wanted, configuration.format)),
-    ...(named && { names_certificate: `${named.key}${named.certificate}` }),
+    ...(named && { names_certificate: `${named.key}${named.certificate}${unserved(named.anchor)}` }),
     ...(token && { seal_token: token }),
     ...(keys && { seal_keys: [...keys] }),
     ...(credentials && { seal_credentials: credentials }),
@@ -76,11 +81,11 @@ export async function shareNamesCertificate(
   if (context.spec.names_certificate === null) return;
   const named = await namesCertificate(context.access.working);
   if (named === undefined) return;
-  const { serialNumber } = new X509Certificate(named.certificate);
+  const { chain_digest } = chainOf(named);
   const wanted = membersOf(context.spec).map(({ machine_id }) => machine_id);
   const others = observation.nodes.filter(
     ({ machine, status }) =>
-      wanted.includes(machine.id) && status !== null && status.names_certificate?.serial !== serialNumber,
+      wanted.includes(machine.id) && status !== null && status.names_certificate?.chain_digest !== chain_digest,
   );
   await configureAll(
     context,

@@ -1,7 +1,17 @@
 import { type webcrypto, X509Certificate } from 'node:crypto';
 import { textOf } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
-import { type AuthorityKind, ECDSA, LIFETIME, loadX509, type SigningAuthority } from './keys.js';
+import { certificatesIn, QuorateError, reasonOf, subjectOf, summarizeChain } from '../../schema/index.js';
+import { signCertificate } from './end-certificate.js';
+import { clientRejection } from './handshake.js';
+import {
+  type AuthorityKind,
+  ECDSA,
+  exportPrivateKey,
+  LIFETIME,
+  loadX509,
+  newKeyPair,
+  type SigningAuthority,
+} from './keys.js';
 
 /** Extended key usages that nodes need: server and client. An external CA that limits usages has to allow both. */
 const NODE_USAGES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
@@ -49,7 +59,7 @@ export async function vouched(
   const own = await publicKeyIn(request);
   const certificate = given.find(({ publicKey }) => publicKey.export({ type: 'spki', format: 'der' }).equals(own));
   if (certificate === undefined) throw refuse('it returned no certificate for the key of the request');
-  const path = pathToRoot(certificate, given, trusted);
+  const path = pathToRoot(certificate, given, trusted, now);
   if (path === undefined) throw refuse(`'${certificate.subject}' does not chain to any of the specified roots`);
   const [, ...above] = path;
   const anchor = above.pop();
@@ -58,29 +68,73 @@ export async function vouched(
   if ([certificate, ...above].some(({ keyUsage }) => keyUsage && !NODE_USAGES.every((one) => keyUsage.includes(one)))) {
     throw refuse('its extended key usages lack server or client authentication');
   }
-  const left = Math.min(...path.map(({ validTo }) => Date.parse(validTo))) - now;
-  if (left < LIFETIME.server) {
-    throw refuse(`it expires on ${certificate.validTo}, sooner than a certificate of a node would`);
+  const { not_after, limited_by } = summarizeChain(path);
+  if (Date.parse(not_after) - now < LIFETIME.server) {
+    const which = limited_by ? `'${limited_by.subject}' in its chain` : 'it';
+    throw refuse(`${which} expires on ${not_after}, sooner than a certificate of a node would`);
   }
-  return { certificate: pem(certificate), chain: above.map(pem).join(''), anchor: pem(anchor) };
+  const accepted = { certificate: pem(certificate), chain: above.map(pem).join(''), anchor: pem(anchor) };
+  const rejection =
+    invalidAt(path, Math.max(now, Date.now())) ?? (await trialRejection(accepted, { keys, crypto }, now));
+  if (rejection) throw refuse(`clients would reject the certificates of nodes: ${rejection}`);
+  return accepted;
 }
 
-/** The certificate and those above it, up to one of the roots; undefined when none of them is above it. */
+/** Signs a throwaway certificate for names that every node has, and shows it to a client. */
+async function trialRejection(
+  { certificate, chain, anchor }: VouchedAuthority,
+  signer: Pick<SigningAuthority, 'keys' | 'crypto'>,
+  now: number,
+): Promise<string | null> {
+  const keys = await newKeyPair();
+  const trial = await signCertificate(
+    { ...signer, certificate, chainTail: certificate + chain },
+    keys.publicKey,
+    {
+      subject: [{ CN: ['localhost'] }],
+      names: [
+        { type: 'dns', value: 'localhost' },
+        { type: 'ip', value: '127.0.0.1' },
+      ],
+      usages: ['serverAuth'],
+      lifetime: LIFETIME.client,
+    },
+    now,
+  );
+  return await clientRejection(exportPrivateKey(keys), trial.certificate, anchor);
+}
+
+/** The clock of a CA that has just issued a certificate may be ahead by this much. */
+const TOLERATED_SKEW_MS = 60_000;
+
+/** Names a certificate of the path that is not valid at this time; null if all are. */
+export function invalidAt(path: readonly X509Certificate[], now: number): string | null {
+  const one = path.find(
+    ({ validFrom, validTo }) => Date.parse(validFrom) > now + TOLERATED_SKEW_MS || Date.parse(validTo) <= now,
+  );
+  return one ? `'${subjectOf(one)}' is valid from ${one.validFrom} to ${one.validTo}, which is not now` : null;
+}
+
+/**
+ * The certificate and those above it, up to one of the roots; undefined when none of them is above it. A renewed or
+ * cross-signed CA gives several paths: this is the valid one that lasts longest.
+ */
 export function pathToRoot(
   certificate: X509Certificate,
   given: readonly X509Certificate[],
   roots: readonly X509Certificate[],
+  now: number,
 ): X509Certificate[] | undefined {
-  const path = [certificate];
-  for (let last = certificate; !isRoot(last, roots); ) {
-    const issuer = [...roots, ...given].find(
-      (one) => one !== last && last.checkIssued(one) && last.verify(one.publicKey),
-    );
-    if (issuer === undefined || path.includes(issuer)) return undefined;
-    path.push(issuer);
-    last = issuer;
-  }
-  return path;
+  if (isRoot(certificate, roots)) return [certificate];
+  const others = given.filter(({ raw }) => !raw.equals(certificate.raw));
+  const end = (path: readonly X509Certificate[]) =>
+    invalidAt(path, now) ? 0 : Date.parse(summarizeChain(path).not_after);
+  const [best] = [...roots, ...others]
+    .filter((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey))
+    .map((issuer) => pathToRoot(issuer, others, roots, now))
+    .flatMap((above) => (above ? [[certificate, ...above]] : []))
+    .toSorted((a, b) => end(b) - end(a));
+  return best;
 }
 
 /**
@@ -123,12 +177,6 @@ async function publicKeyIn(request: string): Promise<Buffer> {
 
 function isRoot(one: X509Certificate, roots: readonly X509Certificate[]): boolean {
   return roots.some(({ raw }) => raw.equals(one.raw));
-}
-
-export function certificatesIn(text: string): X509Certificate[] {
-  return (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
-    (one) => new X509Certificate(one),
-  );
 }
 
 export function pem(certificate: X509Certificate): string {

@@ -1,7 +1,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { reasonOf } from '../../schema/index.js';
-import { certificatesIn, pathToRoot, pem } from './issued-chain.js';
+import { type ChainSummary, certificatesIn, reasonOf, summarizeChain } from '../../schema/index.js';
+import { clientRejection } from './handshake.js';
+import { invalidAt, pathToRoot, pem } from './issued-chain.js';
 import { ECDSA, exportPrivateKey, loadX509, newKeyPair } from './keys.js';
 
 /** A certificate for names of the user's own, as another CA issued it. All texts are PEM. */
@@ -22,9 +23,6 @@ export interface GivenCertificate {
 }
 
 const SERVER_USAGE = '1.3.6.1.5.5.7.3.1';
-
-/** The clock of a CA that has just issued a certificate may be ahead by this much. */
-const TOLERATED_SKEW_MS = 60_000;
 
 /** A new key, and a request (PKCS #10, PEM) for a certificate of these names. */
 export async function requestForNames(
@@ -52,11 +50,11 @@ export async function requestForNames(
  *
  * @throws Error that says in a few words what is wrong; it never quotes the key
  */
-export function acceptableFor(
+export async function acceptableFor(
   names: readonly string[],
   { key, certificates, roots }: GivenCertificate,
   now: number,
-): NamesCertificate {
+): Promise<NamesCertificate> {
   const own = privateKeyOf(key);
   const given = certificatesIn(certificates);
   const certificate = given.find((one) => one.checkPrivateKey(own));
@@ -68,25 +66,31 @@ export function acceptableFor(
   if (certificate.keyUsage && !certificate.keyUsage.includes(SERVER_USAGE)) {
     throw new Error('the certificate is not for servers (extended key usage)');
   }
-  const path = pathToRoot(certificate, given, certificatesIn(roots));
+  const path = pathToRoot(certificate, given, certificatesIn(roots), now);
   if (path === undefined) throw new Error(`no chain leads from '${certificate.issuer}' to a root that clients trust`);
-  const past = path.find(
-    ({ validFrom, validTo }) => Date.parse(validFrom) > now + TOLERATED_SKEW_MS || Date.parse(validTo) <= now,
-  );
-  if (past) throw new Error(`'${past.subject}' is valid from ${past.validFrom} to ${past.validTo}, which is not now`);
+  const invalid = invalidAt(path, now);
+  if (invalid) throw new Error(invalid);
   const anchor = path.length > 1 ? path.pop() : certificate;
-  return {
+  const accepted = {
     key: own.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: path.map(pem).join(''),
     anchor: pem(anchor ?? certificate),
   };
+  const rejection = await clientRejection(accepted.key, accepted.certificate, accepted.anchor);
+  if (rejection) throw new Error(`a TLS client rejects the certificate or its chain: ${rejection}`);
+  return accepted;
+}
+
+/** The certificate with its chain, up to and including the root. */
+export function chainOf({ certificate, anchor }: NamesCertificate): ChainSummary {
+  return summarizeChain(certificatesIn(certificate + anchor));
 }
 
 /** The names that the certificate (PEM) does not carry. */
 export function namesLacking(certificate: X509Certificate | string, names: readonly string[]): readonly string[] {
   const parsed = typeof certificate === 'string' ? new X509Certificate(certificate) : certificate;
   return names.filter((name) =>
-    isIP(name) === 0 ? !parsed.checkHost(name, { subject: 'never' }) : !parsed.checkIP(name),
+    isIP(name) === 0 ? !parsed.checkHost(name, { subject: 'never', partialWildcards: false }) : !parsed.checkIP(name),
   );
 }
 

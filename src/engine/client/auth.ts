@@ -5,6 +5,8 @@ const grant = z.object({
   /** Empty for batch tokens, which cannot be revoked. */
   accessor: z.string(),
   policies: z.array(z.string()),
+  /** Policies of the token's entity and its groups. */
+  identity_policies: z.array(z.string()).nullish(),
   /** Seconds. */
   lease_duration: z.number(),
   renewable: z.boolean(),

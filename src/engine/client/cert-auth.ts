@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { dataOf } from './answer.js';
+import { dataOf, jsonOf } from './answer.js';
 import { authOf, type TokenGrant } from './auth.js';
+import { MfaRequired } from './errors.js';
 import { listKeys, orNull } from './listing.js';
 import type { CallOptions } from './options.js';
 import { enginePath, segment } from './path.js';
@@ -44,6 +45,11 @@ const roleBody = dataOf(
 );
 export type CertRoleState = z.infer<typeof roleBody>;
 
+/** A login that is subject to MFA is answered with 200, no token, and the names of the login enforcements. */
+const mfaDemand = z
+  .object({ auth: z.object({ mfa_requirement: z.object({ mfa_constraints: z.record(z.string(), z.unknown()) }) }) })
+  .transform(({ auth }) => Object.keys(auth.mfa_requirement.mfa_constraints));
+
 /** The `cert` auth method at the path `mount`. */
 export class CertAuthApi {
   constructor(
@@ -68,9 +74,13 @@ export class CertAuthApi {
     return this.transport.send({ method: 'DELETE', path: this.path('certs', name) }, options);
   }
 
-  /** Logs in with the connection's client certificate and exactly this role. Needs no token. */
-  login(name: string, options?: CallOptions): Promise<TokenGrant> {
-    return this.transport.json({ method: 'POST', path: this.path('login'), body: { name } }, authOf, options);
+  /** Logs in with the connection's client certificate and exactly this role. Needs no token. @throws MfaRequired */
+  async login(name: string, options?: CallOptions): Promise<TokenGrant> {
+    const request = { method: 'POST', path: this.path('login'), body: { name } } as const;
+    const text = await this.transport.text(request, options);
+    const demand = mfaDemand.safeParse(jsonOf(text));
+    if (demand.success) throw new MfaRequired(request.path, demand.data);
+    return this.transport.parse(request, { status: 200, text }, authOf);
   }
 
   private path(kind: 'certs' | 'login', name?: string): string {

@@ -25,6 +25,13 @@ export class EngineError extends Error {
   }
 }
 
+/** A login returned no token, because these login enforcements demand a second factor. */
+export class MfaRequired extends EngineError {
+  constructor(path: string, enforcements: readonly string[]) {
+    super('POST', path, 200, [`MFA is required by the login enforcement ${enforcements.join(', ')}`]);
+  }
+}
+
 /** The engine did not answer: it cannot be reached, is not trusted, or took too long. */
 export class EngineUnreachable extends Error {
   override readonly name = 'EngineUnreachable';

@@ -4,7 +4,7 @@ export type { AutopilotConfiguration } from './autopilot.js';
 export type { CertRoleState } from './cert-auth.js';
 export type { EngineWire } from './connections.js';
 export { EngineClient } from './engine-client.js';
-export { EngineError, EngineUnreachable } from './errors.js';
+export { EngineError, EngineUnreachable, MfaRequired } from './errors.js';
 export { decodeRootToken, type GenerateRootApi } from './generate-root.js';
 export type { Health } from './health.js';
 export type { InitReply as EngineInitReply, InitRequest as EngineInitRequest } from './init.js';

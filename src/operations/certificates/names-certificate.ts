@@ -1,34 +1,43 @@
-import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import * as z from 'zod';
 import type { ClusterSpec } from '../../cluster/index.js';
 import {
   acceptableFor,
   certificatesOf,
+  chainOf,
   forgetFormerNamesKeys,
   forgetNamesCertificate,
   type KeptNamesCertificate,
   keepNamesCertificate,
   namesCertificate,
   namesLacking,
+  pathToRoot,
   requestForNames,
 } from '../../custody/index.js';
 import { certifiedBy, type Environment } from '../../environment/index.js';
-import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
+import { textOf } from '../../lib/index.js';
+import {
+  type ChainSummary,
+  certificatesIn,
+  chainSummary,
+  hasCode,
+  lifetimeLeft,
+  QuorateError,
+  reasonOf,
+  summarizeChain,
+} from '../../schema/index.js';
 import { decodeJson, encodeJson } from '../../state/index.js';
 
 /** Time for the command to answer. A CA may first look for a record in the DNS. */
 const ANSWER_MS = 600_000;
-/** A certificate is renewed when this part of its lifetime is over. */
-const DUE_AFTER = 2 / 3;
+/** A certificate is renewed when it, or a CA in its chain, expires within this part of its lifetime. */
+const DUE_WITHIN = 1 / 3;
 
 type Wanted = Pick<ClusterSpec, 'environment' | 'names' | 'names_certificate'>;
 type Source = NonNullable<ClusterSpec['names_certificate']>;
 
 /** What plans may know of the certificate, in the environment's store. */
-const record = z.object({ serial: z.string(), not_before: z.string(), not_after: z.string() });
 const RECORD = 'cluster/names-certificate';
 
 /**
@@ -53,9 +62,13 @@ export async function renewNamesCertificate(
     return undefined;
   }
   const present = await namesCertificate(working);
-  const state = present === undefined ? 'unusable' : stateOf(present.certificate, names, Date.now());
+  const state = present === undefined ? 'unusable' : stateOf(present, names, Date.now());
   try {
-    if (state !== 'good' || reissue || (source.command === null && (await isOther(paths.root, source, present)))) {
+    if (
+      state !== 'good' ||
+      reissue ||
+      (present && (await fileState(paths.root, source, chainOf(present))) !== 'same')
+    ) {
       await keepNamesCertificate(working, await obtained(dirname(paths.root), spec.environment, source, names));
     }
   } catch (error) {
@@ -64,7 +77,13 @@ export async function renewNamesCertificate(
     onFailure(new QuorateError(refusal.code, `${refusal.message}; the current one stays in use`, refusal.fix));
   }
   const kept = await namesCertificate(working);
-  if (kept) await store.put(RECORD, encodeJson(recordOf(kept.certificate)));
+  const chain = kept && chainOf(kept);
+  if (chain) await store.put(RECORD, encodeJson(chain));
+  if (chain?.limited_by && isDue(chain, Date.now())) {
+    progress(
+      `QRT-CERTIFICATE-EXPIRES: clients will reject the certificate of ${names[0]} from ${chain.not_after}, when the CA '${chain.limited_by.subject}' in its chain expires`,
+    );
+  }
   if (present && kept?.certificate !== present.certificate) {
     await forgetFormerNamesKeys(working).catch((error: unknown) => progress(reasonOf(error)));
   }
@@ -85,7 +104,7 @@ export async function checkNamesFiles(
   const { names_certificate: source, names } = spec;
   if (source === null || source.command !== null || names === null) return;
   const present = await namesCertificate(working);
-  if (present && stateOf(present.certificate, names, Date.now()) !== 'unusable') return;
+  if (present && stateOf(present, names, Date.now()) !== 'unusable') return;
   await obtained(dirname(paths.root), spec.environment, source, names).catch((error: unknown) => {
     if (mustExist || !hasCode(error, 'ENOENT')) throw refused(names, source, error);
   });
@@ -99,63 +118,52 @@ export async function namesCertificateDue(
   if (source === null || names === null) return null;
   const value = await store.get(RECORD);
   if (!value) return null;
-  const present = decodeJson(record, value.body, RECORD);
+  const present = decodeJson(chainSummary, value.body, RECORD);
   const what = `the certificate of ${names[0]}`;
-  if (source.command !== null) return isPastDue(present, Date.now()) ? `${what} is due for renewal` : null;
-  const file = await leafIn(dirname(paths.root), source).catch(() => undefined);
-  return file && file.serialNumber !== present.serial ? `${what} was replaced in its file` : null;
+  if (source.command !== null) return isDue(present, Date.now()) ? `${what} is due for renewal` : null;
+  return (await fileState(paths.root, source, present)) === 'replaced' ? `${what} was replaced in its file` : null;
+}
+
+async function rootsOf(projectDir: string, { roots }: Source): Promise<string> {
+  return roots === null ? rootCertificates.join('\n') : certificatesOf(await readFile(resolve(projectDir, roots)));
 }
 
 async function obtained(projectDir: string, environment: string, source: Source, names: readonly string[]) {
-  const roots =
-    source.roots === null
-      ? rootCertificates.join('\n')
-      : certificatesOf(await readFile(resolve(projectDir, source.roots)));
+  const roots = await rootsOf(projectDir, source);
   if (source.command !== null) {
     const { key, request } = await requestForNames(names);
     const certificates = await certifiedBy(projectDir, environment, source.command, request, ANSWER_MS);
     return acceptableFor(names, { key, certificates, roots }, Date.now());
   }
-  const [certificates, key] = await Promise.all(
-    [source.certificate, source.key].map((file) => readFile(resolve(projectDir, file ?? ''), 'utf8')),
-  );
-  return acceptableFor(names, { key: key ?? '', certificates: certificates ?? '', roots }, Date.now());
+  const certificates = certificatesOf(await readFile(resolve(projectDir, source.certificate ?? '')));
+  const key = textOf(await readFile(resolve(projectDir, source.key ?? '')));
+  return acceptableFor(names, { key, certificates, roots }, Date.now());
 }
 
-/** Whether the file has another certificate than the current one. A file that is not here changes nothing. */
-async function isOther(root: string, source: Source, present: KeptNamesCertificate | undefined): Promise<boolean> {
-  const file = await readFile(resolve(dirname(root), source.certificate ?? '')).catch(() => undefined);
-  if (file === undefined) return false;
+/** Compares the certificate and the chain in the files with the current ones. A file that is not here changes nothing. */
+async function fileState(root: string, source: Source, present: ChainSummary): Promise<'same' | 'replaced' | 'broken'> {
+  if (source.certificate === null) return 'same';
   try {
-    return new X509Certificate(file).serialNumber !== new X509Certificate(present?.certificate ?? '').serialNumber;
-  } catch {
-    // Loading it reports what is wrong with it.
-    return true;
+    const given = certificatesIn(certificatesOf(await readFile(resolve(dirname(root), source.certificate))));
+    const leaf = given.find(({ ca }) => !ca) ?? given[0];
+    if (leaf === undefined) return 'broken';
+    if (leaf.serialNumber !== present.serial) return 'replaced';
+    const path = pathToRoot(leaf, given, certificatesIn(await rootsOf(dirname(root), source)), Date.now());
+    if (path === undefined) return 'broken';
+    return [undefined, summarizeChain(path).chain_digest].includes(present.chain_digest) ? 'same' : 'replaced';
+  } catch (error) {
+    return hasCode(error, 'ENOENT', 'EACCES') ? 'same' : 'broken';
   }
 }
 
-async function leafIn(projectDir: string, { certificate }: Source): Promise<X509Certificate> {
-  return new X509Certificate(await readFile(resolve(projectDir, certificate ?? '')));
+function stateOf(kept: KeptNamesCertificate, names: readonly string[], now: number): 'good' | 'due' | 'unusable' {
+  const chain = chainOf(kept);
+  if (Date.parse(chain.not_after) <= now || namesLacking(kept.certificate, names).length > 0) return 'unusable';
+  return isDue(chain, now) ? 'due' : 'good';
 }
 
-function stateOf(certificate: string, names: readonly string[], now: number): 'good' | 'due' | 'unusable' {
-  const present = recordOf(certificate);
-  if (Date.parse(present.not_after) <= now || namesLacking(certificate, names).length > 0) return 'unusable';
-  return isPastDue(present, now) ? 'due' : 'good';
-}
-
-function isPastDue({ not_before, not_after }: z.infer<typeof record>, now: number): boolean {
-  const [begin, end] = [Date.parse(not_before), Date.parse(not_after)];
-  return now > begin + (end - begin) * DUE_AFTER;
-}
-
-function recordOf(certificate: string): z.infer<typeof record> {
-  const { serialNumber, validFrom, validTo } = new X509Certificate(certificate);
-  return {
-    serial: serialNumber,
-    not_before: new Date(validFrom).toISOString(),
-    not_after: new Date(validTo).toISOString(),
-  };
+function isDue(chain: ChainSummary, now: number): boolean {
+  return lifetimeLeft(chain, now) < DUE_WITHIN;
 }
 
 function refused(names: readonly string[], source: Source, error: unknown): QuorateError {

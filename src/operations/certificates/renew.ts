@@ -1,7 +1,6 @@
-import { X509Certificate } from 'node:crypto';
 import type { ClusterAccess } from '../../cluster/index.js';
 import { type ClusterMember, type ClusterSpec, configureAll, identityOf, membersOf } from '../../cluster/index.js';
-import { bundle, namesCertificate } from '../../custody/index.js';
+import { bundle, chainOf, namesCertificate } from '../../custody/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 
@@ -34,8 +33,8 @@ export function renewCertificatesJob(
         );
         const kept = await namesCertificate(access.working);
         if (!kept) return;
-        const { serialNumber, validTo } = new X509Certificate(kept.certificate);
-        renewed.push({ node: name, serial: serialNumber, not_after: new Date(validTo).toISOString() });
+        const { serial, not_after } = chainOf(kept);
+        renewed.push({ node: name, serial, not_after });
       },
     });
     const forNodes = members.map(

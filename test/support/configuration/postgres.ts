@@ -2,6 +2,7 @@ import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
+import type { EngineClient } from '../../../src/engine/index.js';
 import { freePort } from '../aws/aws-server.js';
 
 const RELEASES = '/usr/lib/postgresql';
@@ -48,6 +49,25 @@ export class Postgres {
     const who = as ? ['-h', '127.0.0.1', '-U', as.username] : ['-h', this.dir, '-U', 'postgres'];
     const args = ['-XqAtw', '-v', 'ON_ERROR_STOP=1', '-p', `${this.port}`, ...who, 'app'];
     return (await execa(`${PROGRAMS}/psql`, args, { input, env: { PGPASSWORD: as?.password ?? '' } })).stdout;
+  }
+
+  /** Mounts a database secrets engine with the connection `app`, and the role `app` whose users last for `ttl`. */
+  async mountAt(engine: EngineClient, mount: string, ttl: string): Promise<void> {
+    await this.sql("CREATE ROLE engine LOGIN SUPERUSER PASSWORD 'first'");
+    await engine.mounts.enable(mount, { type: 'database' });
+    await engine.write(`${mount}/config/app`, {
+      plugin_name: 'postgresql-database-plugin',
+      connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${this.port}/app?sslmode=disable`,
+      username: 'engine',
+      password: 'first',
+      allowed_roles: '*',
+    });
+    await engine.write(`${mount}/roles/app`, {
+      db_name: 'app',
+      default_ttl: ttl,
+      creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
+      revocation_statements: 'DROP ROLE "{{name}}"',
+    });
   }
 
   async remove(): Promise<void> {

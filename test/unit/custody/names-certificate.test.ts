@@ -28,9 +28,9 @@ describe('a certificate of another authority for the stack’s own names', () =>
   });
   afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-  test('is served with its issuers and without the root, whatever order they came in', () => {
+  test('is served with its issuers and without the root, whatever order they came in', async () => {
     const [leaf = '', issuing = ''] = corporate.issue(request, [SAN]).split(/(?<=-----END CERTIFICATE-----\n)/);
-    const { certificate, anchor } = judged(`Bag Attributes\n${issuing}${roots()}${leaf}`);
+    const { certificate, anchor } = await judged(`Bag Attributes\n${issuing}${roots()}${leaf}`);
     expect(certificate).toBe(`${leaf}${issuing}`);
     expect(anchor).toBe(roots());
   });
@@ -44,8 +44,8 @@ describe('a certificate of another authority for the stack’s own names', () =>
     }
   });
 
-  test('may be for all names of a domain', () => {
-    const { certificate } = judged(corporate.issue(request, ['subjectAltName=DNS:*.example.com,IP:10.1.2.3']));
+  test('may be for all names of a domain', async () => {
+    const { certificate } = await judged(corporate.issue(request, ['subjectAltName=DNS:*.example.com,IP:10.1.2.3']));
     expect(new X509Certificate(certificate).subjectAltName).toContain('*.example.com');
   });
 
@@ -62,7 +62,7 @@ describe('a certificate of another authority for the stack’s own names', () =>
       [() => judged(good.slice(0, good.indexOf('-----END') + 26)), 'no chain leads from'],
       [() => judged(good, {}, Date.now() + 91 * DAY_MS), 'which is not now'],
     ];
-    for (const [judge, reason] of refusals) expect(judge, reason).toThrow(reason);
-    expect(() => judged(good, { key: 'secret text' })).not.toThrow('secret text');
+    for (const [judge, reason] of refusals) await expect(judge(), reason).rejects.toThrow(reason);
+    expect(await judged(good, { key: 'secret text' }).catch(String)).not.toContain('secret text');
   });
 });

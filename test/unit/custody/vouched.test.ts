@@ -91,6 +91,12 @@ describe('a server CA that an external CA certifies', () => {
       365,
       'lack server or client authentication',
     ],
+    [
+      'may not sign the names of nodes',
+      ['basicConstraints=critical,CA:true', 'nameConstraints=critical,permitted;DNS:example.com'],
+      365,
+      'permitted subtree violation',
+    ],
     ['ends before a node’s certificate would', undefined, 30, 'sooner than a certificate of a node would'],
   ] as const)('is refused when it %s', async (_, extensions, days, reason) => {
     const signer = signerBy(asks(corporateAuthority(dir, extensions, days)));

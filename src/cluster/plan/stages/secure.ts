@@ -2,6 +2,7 @@ import { nodeOf, type PlanContext } from '../context.js';
 import { type Decision, type DraftStep, held, type Stage, step, waitFor } from '../decision.js';
 import { isInSync } from '../gate.js';
 import { isProvenDead } from '../node-state.js';
+import { leaderProblem } from '../unanswered.js';
 import { joinStep } from './join.js';
 import { isReadyToJoin } from './non-member.js';
 
@@ -39,16 +40,14 @@ function openLeader(ctx: PlanContext, node: string): Decision {
 }
 
 function unreadable(ctx: PlanContext): Decision {
+  const { cluster } = ctx.observed;
+  const { code, message, fix } = leaderProblem(ctx.observed, ctx.desired.environment, 'the members are unknown');
   return waitFor(ctx, {
     phase: 'preflight',
     until: 'leader',
-    nodes: [ctx.observed.cluster?.active ?? ''],
-    reason: 'the active node does not report the membership',
-    late: () =>
-      held(
-        'QRT-MEMBERSHIP-UNREADABLE',
-        'The active node answers, but the operator identity cannot read the Raft configuration.',
-        'Check the operator certificate and its policy (quorate doctor), then deploy again.',
-      ),
+    nodes: [cluster?.active ?? ''],
+    reason: message,
+    ...(cluster?.loginFailure?.kind === 'mfa' && { patience: 0 }),
+    late: () => held(code, `${message}.`, fix),
   });
 }

@@ -102,6 +102,17 @@ const FAULTS: readonly Fault[] = [
     minutes: 130,
     fire: ['QuorateSnapshotLate'],
   },
+  ...Object.entries({
+    revocation: 'QuorateRevocationsFailing',
+    rotation: 'QuorateRotationsFailing',
+    crl: 'QuorateCrlStale',
+    periodic: 'QuoratePeriodicTaskFailing',
+  }).map(([kind, alert]) => ({
+    what: `background work fails (${kind})`,
+    a: { [`quorate_background_failures,kind="${kind}"`]: always(1) },
+    minutes: 6,
+    fire: [alert],
+  })),
   {
     what: 'a snapshot failed',
     a: { quorate_snapshot_failed_seconds: always(60) },

@@ -26,7 +26,7 @@ async function nodeThat(leads: boolean, asMember: () => unknown): Promise<Node> 
 /** The client of an engine that allows a member to read these metrics. */
 const allows = (text: string) => () => ({
   cert: () => ({ login: async () => ({ client_token: 'token' }) }),
-  withToken: () => ({ system: { metrics: async () => text } }),
+  withToken: () => ({ metrics: async () => text }),
   close: async () => undefined,
 });
 

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { expiringCertificates, expiringNames } from '../../../../src/cluster/status/problems.js';
+import {
+  expiringAuthorities,
+  expiringCertificates,
+  expiringNames,
+} from '../../../../src/cluster/status/certificates.js';
+import { link } from '../../../support/custody/chain.js';
 import { observationOf } from './observation.js';
 
 const NOW = Date.parse('2030-01-01T00:00:00Z');
@@ -42,4 +47,11 @@ test('a certificate of another authority is a problem in the last quarter of its
       { code: 'QRT-CERTIFICATE-EXPIRES', message: expect.stringContaining('vault.example.com ends at 2030-01-02') },
     ]);
   }
+});
+
+test('a CA that ends within three weeks needs a rollover, also the external root', async () => {
+  const [{ pem }, ending] = [await link('Own'), await link('Company', { days: [-400, 20] })];
+  expect(expiringAuthorities({ server: [pem], client: [pem], anchors: [ending.pem] }, 'lab', Date.now())).toMatchObject(
+    [{ message: expect.stringContaining("'CN=Company' ends"), fix: expect.stringContaining('certs rollover lab') }],
+  );
 });

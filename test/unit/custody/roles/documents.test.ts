@@ -12,6 +12,7 @@ describe('the policies', () => {
       for (const path of pathsOf(policies[role])) {
         if (role === 'quorate-operator' && /^sys\/(mounts|auth)$/.test(path ?? '')) continue;
         if (role === 'quorate-operator' && /^(\+\/)*sys\/namespaces(\/\+\/seal-status)?$/.test(path ?? '')) continue;
+        if (role === 'quorate-agent' && path === 'sys/mounts') continue;
         expect(path).not.toMatch(/^sys\/(policies|policy|auth|audit|mounts|seal$|raw)|\*|\+/);
       }
     }

@@ -1,0 +1,96 @@
+import { reasonOf } from '../../protocol/index.js';
+import { lastPage, nextPage } from '../commands/logs.js';
+import { logEntries } from '../engine/log-file.js';
+import { briefly, type Node } from '../node.js';
+import { LoggedFailures } from './logged-failures.js';
+import { Survey } from './survey.js';
+
+const POLL_MS = 5_000;
+/** Surveys are audited, so their interval grows with the time since the election or the last change of a mount. */
+const SURVEY_MS = { least: 10_000, most: 10 * 60_000 };
+const RECHECK_MS = 30_000;
+const MOUNT_CHANGED = /^\S+ \[INFO\] +\S+: (successful mount|successfully unmounted|mount tuning of description)/;
+/** 16 MiB, the size at which the log is rotated. */
+const MOST_PAGES = 32;
+
+/** Keeps `node.background` up to date while this node is the leader, so that `status` and metrics cost no request. */
+export function keepCheckingBackground(node: Node): void {
+  let term: Term | undefined;
+  const check = async (): Promise<void> => {
+    if (!node.memory.get().admitted || node.supervisor.process !== 'running' || node.faults.has('disk')) return;
+    const own = await node.engine
+      .get()
+      .leader(briefly(node))
+      .catch(() => null);
+    if (own === null) return;
+    const since = own.is_self ? Date.parse(own.active_time ?? '') || 0 : undefined;
+    if (since !== term?.since) {
+      term = since === undefined ? undefined : new Term(node, since);
+      node.background = undefined;
+    }
+    await term?.check(Date.now());
+  };
+  const poll = (): void =>
+    void check()
+      .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'background work was not checked'))
+      .finally(() => setTimeout(poll, POLL_MS).unref());
+  poll();
+}
+
+/** One term as the leader. Nothing carries over, because a new leader retries all overdue work at once. */
+class Term {
+  readonly #logged = new LoggedFailures();
+  readonly #survey = new Survey();
+  #cursor: string | undefined;
+  #changedAt = Date.now();
+  #fullSurveyAt = 0;
+  #surveyAt = 0;
+  #failedSurveys = 0;
+  #unchecked: string | null = null;
+
+  /** @param since when the node became the leader, in milliseconds since the epoch */
+  constructor(
+    private readonly node: Node,
+    readonly since: number,
+  ) {}
+
+  async check(now: number): Promise<void> {
+    await this.#readLog(now);
+    const interval = Math.min(SURVEY_MS.most, Math.max(SURVEY_MS.least, (now - this.#changedAt) / 4));
+    const isFull = now - this.#fullSurveyAt >= interval;
+    const logged = this.#logged.current(now);
+    const isFailing = this.#failedSurveys > 0 || logged.length > 0 || this.#survey.needsRecheck(now);
+    if (isFull || (isFailing && now - this.#surveyAt >= RECHECK_MS)) await this.#ask(isFull, now);
+    this.node.background = { failures: this.#survey.report(logged), unchecked: this.#unchecked };
+  }
+
+  async #readLog(now: number): Promise<void> {
+    const path = this.node.home.engineLog;
+    for (let page = 0; page < MOST_PAGES; page += 1) {
+      const { lines, cursor } = await (this.#cursor ? nextPage(path, this.#cursor) : lastPage(path, Infinity));
+      if (cursor === this.#cursor) return;
+      this.#cursor = cursor;
+      for (const entry of logEntries(lines)) {
+        if (Date.parse(entry.slice(0, entry.indexOf(' '))) < this.since) continue;
+        if (MOUNT_CHANGED.test(entry)) this.#changedAt = now;
+        this.#logged.note(entry);
+      }
+    }
+  }
+
+  async #ask(isFull: boolean, now: number): Promise<void> {
+    this.#surveyAt = now;
+    if (isFull) this.#fullSurveyAt = now;
+    const member = this.node.engine.asMember();
+    try {
+      await this.#survey.refresh(member, isFull || this.#failedSurveys > 0, now);
+      [this.#failedSurveys, this.#unchecked] = [0, null];
+    } catch (error) {
+      // One failure may be an election or a restore.
+      this.#failedSurveys += 1;
+      if (this.#failedSurveys > 1) this.#unchecked = reasonOf(error);
+    } finally {
+      await member.close();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import { shellWord } from '../../lib/index.js';
+import { type BackgroundFailure, NO_CRL, type Problem } from '../../schema/index.js';
+import { leaderOf, type Observation } from '../observe/observe.js';
+
+/** One problem for each mount and kind of background work that fails, as the leader's agent reports it. */
+export function failingBackground(observation: Observation, environment: string): Problem[] {
+  const status = leaderOf(observation)?.status;
+  const cli = status?.engine.release?.name === 'openbao' ? 'bao' : 'vault';
+  return (status?.background?.failures ?? []).map((failure) => problemOf(failure, cli, environment));
+}
+
+/** A note if the leader's agent cannot query its engine. */
+export function uncheckedBackground(observation: Observation): string[] {
+  const reason = leaderOf(observation)?.status?.background?.unchecked;
+  return reason
+    ? [`The leader's agent (role agent) cannot check for irrevocable leases and expired CRLs: ${reason}`]
+    : [];
+}
+
+function problemOf({ kind, mount, count, error }: BackgroundFailure, cli: string, environment: string): Problem {
+  const some = (noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+  const logs = `\`quorate logs ${environment}\``;
+  switch (kind) {
+    case 'revocation':
+      return {
+        code: 'QRT-REVOCATION-FAILING',
+        message: `${some('lease')} of ${mount} cannot be revoked, so the credentials may still work: ${error}`,
+        fix: `Fix the cause. The engine gives up after six attempts: then run \`${cli} read sys/leases type=irrevocable\`, and \`${cli} lease revoke -sync ID\` for each lease.`,
+      };
+    case 'rotation':
+      return {
+        code: 'QRT-ROTATION-FAILING',
+        message: `the rotation of ${some('static role')} of ${mount} fails: ${error}`,
+        fix: `Fix the cause; the engine keeps trying. ${logs} shows every attempt.`,
+      };
+    case 'crl':
+      return {
+        code: 'QRT-CRL-STALE',
+        message: `a CRL of ${mount} was not rebuilt: ${error}`,
+        fix: `Run \`${cli} read ${shellWord(`${mount}crl/rotate`)}\`, and \`${cli} write ${shellWord(`${mount}config/crl`)} auto_rebuild=true\`. If no client checks its CRLs, add ${NO_CRL} to the mount's description.`,
+      };
+    case 'periodic':
+      return {
+        code: 'QRT-PERIODIC-FAILING',
+        message: `a periodic task of ${mount} fails: ${error}`,
+        fix: `Fix the cause; the engine tries every minute. ${logs} shows every attempt.`,
+      };
+  }
+}

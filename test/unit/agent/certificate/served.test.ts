@@ -1,0 +1,30 @@
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:tls';
+import { expect, onTestFinished, test } from 'vitest';
+import { checkServed, servedChain } from '../../../../src/agent/certificate/served.js';
+import { fakeNode } from '../../../support/agent/fake-node.js';
+import { IDENTITY } from '../../../support/agent/machine.js';
+import { link } from '../../../support/custody/chain.js';
+
+test('an engine that has not loaded its new chain is reloaded, and reported with the chain that it serves', async () => {
+  const root = await link('Root');
+  const old = await link('Issuing', { by: root, days: [-9, 1] });
+  const renewed = await link('Issuing', { by: root, keys: old.keys });
+  const { key, pem } = await link('a.test', { by: old, days: [0, 90] });
+  const server = createServer({ key, cert: pem + old.pem }).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { node, calls } = fakeNode({}, { identity: { ...IDENTITY, address } });
+  node.memory.update({ admitted: true });
+  const file = node.home.tls.certificate;
+  writeFileSync(file, pem + renewed.pem);
+  await checkServed(node);
+  expect(servedChain(node, file).limited_by?.subject).toBe('CN=Issuing');
+  server.setSecureContext({ key, cert: pem + renewed.pem });
+  await checkServed(node);
+  expect(servedChain(node, file).limited_by).toBeUndefined();
+  expect(calls).toEqual(['reload']);
+});
