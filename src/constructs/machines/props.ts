@@ -35,7 +35,7 @@ export interface MachinesPlatformProps {
   /** Failure domains: locations, racks, hypervisors. Slots are spread over them in turn. */
   readonly zones: readonly string[];
   /**
-   * Declares the server of one slot, with a stock Debian 12, Debian 13 or Ubuntu 24.04 that has cloud-init. Every
+   * Declares the server of one slot, with a stock Debian 12 or 13, or Ubuntu 24.04 or 26.04, that has cloud-init. Every
    * resource in `scope` belongs to that one server: none is ever changed in place, and a change of any of them replaces
    * all, new before old. Declare networks, images and whatever else servers share outside.
    */

@@ -20,7 +20,7 @@ export function imageLabel(digest: string): string {
 }
 
 /** `ID` and `VERSION_ID` in `/etc/os-release` of the systems that can be set up. */
-export const SYSTEMS = ['debian 12', 'debian 13', 'ubuntu 24.04'] as const;
+export const SYSTEMS = ['debian 12', 'debian 13', 'ubuntu 24.04', 'ubuntu 26.04'] as const;
 
 /** Services that change a system while it runs, write its memory to a disk, or let somebody in. Not all exist everywhere. */
 const UNWANTED = [

@@ -8,12 +8,14 @@ import { digestOf } from '../../../src/schema/index.js';
 import { type BootDisk, debianDisk } from '../qemu/debian-disk.js';
 
 const DEBIAN = ['http://deb.debian.org/debian'];
+const UBUNTU = ['http://archive.ubuntu.com/ubuntu'];
 
 /** What mmdebstrap is told beside the packages, by the name that Hetzner gives the image. */
 const SYSTEMS = {
   'debian-12': ['bookworm', '-', ...DEBIAN],
   'debian-13': ['trixie', '-', ...DEBIAN],
-  'ubuntu-24.04': ['--include=apt,lsb-release', 'noble', '-', 'http://archive.ubuntu.com/ubuntu'],
+  'ubuntu-24.04': ['--include=apt,lsb-release', 'noble', '-', ...UBUNTU],
+  'ubuntu-26.04': ['--include=apt,lsb-release,sudo-rs,needrestart', 'resolute', '-', ...UBUNTU],
   'google-debian-12': ['bookworm', '-', ...DEBIAN],
 } as const;
 
@@ -21,7 +23,7 @@ export type Image = keyof typeof SYSTEMS;
 export const IMAGES = Object.keys(SYSTEMS) as Image[];
 export const WITH_CLOUD_INIT = IMAGES.filter((image) => image !== 'google-debian-12');
 
-/** What the cloud images of all three have, without kernel and tools for people. It has no nftables. */
+/** What the cloud images of all of them have, without kernel and tools for people. It has no nftables. */
 const PACKAGES = [
   ...['cloud-init', 'init', 'dbus', 'libpam-systemd', 'systemd-resolved', 'netplan.io', 'netbase', 'iproute2'],
   ...['openssh-server', 'sudo', 'ca-certificates', 'curl', 'procps', 'udev'],
@@ -60,7 +62,7 @@ export async function stockRoot(image: Image): Promise<string> {
   await mkdir(roots, { recursive: true });
   await removeAbandonedDrafts(roots);
   const draft = await draftOf(root);
-  const keys = image === 'ubuntu-24.04' ? [`--keyring=${await ubuntuKeyring(await draftOf(root))}`] : [];
+  const keys = image.startsWith('ubuntu') ? [`--keyring=${await ubuntuKeyring(await draftOf(root))}`] : [];
   // With mounts of its own, so that a killed run leaves no /dev or /proc mounted in its draft.
   await execa('unshare', [
     ...['--mount', 'mmdebstrap', '--variant=minbase', '--format=directory', `--include=${made.PACKAGES.join(',')}`],

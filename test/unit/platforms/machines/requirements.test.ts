@@ -4,7 +4,7 @@ import { assertAddress, assertFit } from '../../../../src/platforms/machines/req
 const found = { system: 'debian 12', architecture: 'amd64', caller: '10.1.0.9', addresses: ['10.0.0.5', '1.2.3.4'] };
 const expected = { name: 'prod-a', address: '10.0.0.5', architecture: 'amd64', operators: ['10.1.0.0/24'] } as const;
 
-it.each(['debian 12', 'debian 13', 'ubuntu 24.04'])('takes a server with %s', (system) => {
+it.each(['debian 12', 'debian 13', 'ubuntu 24.04', 'ubuntu 26.04'])('takes a server with %s', (system) => {
   expect(() => assertFit({ ...found, system }, expected)).not.toThrow();
 });
 
