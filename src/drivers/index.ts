@@ -14,6 +14,7 @@ export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { assertHostReady, hostProblems } from './hosted/requirements.js';
 export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';
+export { swapRisks } from './hosted/swap.js';
 export { LocalDriver } from './local-driver.js';
 export { machineLogs } from './machine-logs.js';
 export { type MachineRecord, type MachineSpec, newMachineId } from './machine-record.js';

@@ -5,6 +5,7 @@ import {
   HostShell,
   hostProblems,
   missingNft,
+  swapRisks,
   unreachedFrom,
 } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
@@ -75,9 +76,10 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     if (missing.length > 0) return missing.map(({ problem, fix }) => fail(name, problem, fix));
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
-    if (addresses.length > 1) return [ok(name, fit)];
+    const swap = (await logIn(host, swapRisks)).map(({ problem, fix }) => warn(`swap ${address}`, problem, fix));
+    if (addresses.length > 1) return [ok(name, fit), ...swap];
     const fix = 'A second address in `nodeAddresses` enables blue/green upgrades.';
-    return [warn(name, `${fit}, but not a second one during an upgrade`, fix)];
+    return [warn(name, `${fit}, but not a second one during an upgrade`, fix), ...swap];
   };
   const hosts = stack.locals.quorate_hosts;
   await HostShell.logInFirst(

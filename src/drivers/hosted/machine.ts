@@ -56,6 +56,7 @@ chmod 0444 root.squashfs`;
     const script = `${LOCK}
 test -e ${home}/root.sha256 || { echo 'its image is missing' >&2; exit 1; }
 printf %s ${quotedWord(unitOf(this.name))} > ${unitFile}
+${this.exemptFromNeedrestart()}
 systemctl --quiet enable ${unit}
 # A power cut must not find half a machine.
 sync -f ${home} ${unitFile}

@@ -7,6 +7,7 @@ import { HOSTED, type HostedName } from './unit.js';
 
 /** One change of a host at a time. A lock on a directory that every host has leaves no file behind. */
 export const LOCK = 'exec 9< /var/lib; flock 9';
+const NEEDRESTART = '/etc/needrestart';
 const IDENTITY = 'environment-id';
 
 /** A node of any environment, as its host has it. */
@@ -62,8 +63,8 @@ interface Paths {
 }
 
 /**
- * A node in a host: one directory and its units of systemd, and nothing else. Every call may be repeated, and throws the
- * errors of {@link HostShell.run}.
+ * A node in a host: one directory, its systemd units, and their exemption from needrestart. Every call may be repeated,
+ * and throws the errors of {@link HostShell.run}.
  */
 export abstract class HostedNode {
   protected constructor(
@@ -74,6 +75,16 @@ export abstract class HostedNode {
 
   /** Starts it, now and whenever the host starts. */
   abstract start(): Promise<void>;
+
+  /**
+   * Shell text that keeps needrestart from restarting its units, also if that is installed later. Ubuntu runs it after
+   * unattended upgrades, on all servers within the same hour.
+   */
+  protected exemptFromNeedrestart(): string {
+    const { name } = this.paths;
+    const setting = `$nrconf{override_rc}{qr(^${name}[.-])} = 0;`;
+    return `mkdir -p ${NEEDRESTART}/conf.d\necho ${quotedWord(setting)} > ${exemptionOf(name)}`;
+  }
 
   /** Records the ID of its environment beside it. */
   async mark(identity: string): Promise<void> {
@@ -126,11 +137,17 @@ if [ -e ${name}.service ]; then
   systemctl --quiet disable ${name}.service
   systemctl reset-failed '${name}*' 2>/dev/null || true
 fi
-rm -f ${name}.service ${name}-*
+rm -f ${name}.service ${name}-* ${exemptionOf(name)}
+[ -e ${NEEDRESTART}/needrestart.conf ] || rmdir ${NEEDRESTART}/conf.d ${NEEDRESTART} 2>/dev/null || true
 systemctl daemon-reload
 rm -rf --one-file-system ${home}
 rmdir "$(dirname ${home})" 2>/dev/null || true
 sync -f /var/lib /etc`;
     await this.shell.run(`remove ${this.name.id}`, script);
   }
+}
+
+/** needrestart reads its files in the order of their names, and another one may replace all overrides. */
+function exemptionOf(name: string): string {
+  return `${NEEDRESTART}/conf.d/zz-${name}.conf`;
 }

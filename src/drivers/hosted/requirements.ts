@@ -49,8 +49,28 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 /** Two images, and room for the data of two nodes. */
 const MIN_MIB = 1024;
-/** Of glibc for Node.js 22, of Linux for packet filter tables that belong to a process, of systemd for `ProtectProc`. */
-const MINIMUM = { glibc: '2.28', Linux: '5.12', systemd: '247' };
+/** The newest version of glibc's symbols that Node.js 22 links to. */
+const MIN_GLIBC = '2.28';
+/** What a node's table needs of nft and the kernel. */
+const FILTER_FEATURES = `table inet quorate-check {
+  flags owner
+  chain closed { reject with tcp reset; }
+  chain redirected { type nat hook output priority -101; fib daddr type local tcp dport 1 dnat ip to 127.0.0.1:1; }
+}`;
+
+/** Shell text with which this `nft` has the kernel validate a table, without loading it. 126: it is on a noexec mount. */
+export function filterCheck(nft: string): string {
+  return `said=$(${nft} --check '${FILTER_FEATURES}' 2>&1) || [ $? = 126 ] ||
+  printf 'filter %s\\n' "$said" | head -n 1`;
+}
+
+/** What {@link filterCheck} has reported in this output. */
+export function filterProblems(output: string): HostProblem[] {
+  return [...output.matchAll(/^filter (.*)/gm)].map(([, reason]) => ({
+    problem: `its nft or its kernel cannot load a node's packet filter: ${reason}`,
+    fix: 'Use nftables 0.9.9 and Linux 5.12 or later, with the nftables modules for NAT, fib and reject: for example Debian 12.',
+  }));
+}
 
 const programs = (names: string) => `for name in ${names}; do command -v $name > /dev/null || echo program $name; done`;
 
@@ -75,11 +95,11 @@ done`;
 function forServices({ addresses, port = PORTS.api }: HostRequirements): string {
   const ip = ipOf(addresses[0] ?? '');
   return `${programs('ip ss mount flock setpriv /bin/kill bash gzip')}
-command -v nft > /dev/null || command -v apt-get > /dev/null || echo nft
-older() { [ "$(printf '%s\\n' "$2" "$3" | sort -V | head -n 1)" = "$2" ] || echo version $1 $2 $3; }
-older glibc ${MINIMUM.glibc} "$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
-older Linux ${MINIMUM.Linux} "$(uname -r)"
-older systemd ${MINIMUM.systemd} "$(systemctl --version 2>/dev/null | awk 'NR == 1 { print $2 }')"
+if command -v nft > /dev/null; then ${filterCheck('nft')}
+else command -v apt-get > /dev/null || echo nft; fi
+glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)
+[ "$(printf '%s\\n' ${MIN_GLIBC} "$glibc" | sort -V | head -n 1)" = ${MIN_GLIBC} ] || echo glibc $glibc
+[ ! -d /run/systemd/system ] || systemctl show -p ProtectProc systemd-journald.service | grep -q = || echo isolation
 ! findmnt -n -o OPTIONS -T /var/lib | grep -qw noexec || echo noexec
 command -v ss > /dev/null || exit 0
 [ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
@@ -106,21 +126,20 @@ said=$(TSS2_LOG=all+none timeout 10 ${tool} ${args} 2>&1 > /dev/null < /dev/null
 export async function hostProblems(shell: HostShell, needs: HostRequirements): Promise<readonly HostProblem[]> {
   const script = `[ -d /run/systemd/system ] || echo systemd
 echo processor $(uname -m)
-echo disk $(df -Pm /var/lib | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)
+echo disk $(df -Pk /var/lib | awk 'NR == 2 { print int($(NF - 2) / 1024) }')
 (
 :
 ${forWrapping(needs)}
 )
 ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
-  const lines = (await shell.run('be examined', script)).trim().split('\n');
-  return lines.flatMap((line) => problemOf(line.split(' '), needs) ?? []);
+  const output = await shell.run('be examined', script);
+  return [...output.split('\n').flatMap((line) => problemOf(line.split(' '), needs) ?? []), ...filterProblems(output)];
 }
 
 function problemOf(
   [kind, value = '', ...rest]: readonly string[],
   { architecture }: HostRequirements,
 ): HostProblem | null {
-  const [least, found = 'none'] = rest;
   switch (kind) {
     case 'systemd':
       return { problem: 'it does not run systemd', fix: 'Use a server with systemd, for example Debian 12.' };
@@ -137,6 +156,7 @@ function problemOf(
         fix: 'Set `architecture` in the properties of Platform.hosts.',
       };
     case 'disk':
+      if (value === '') return { problem: 'its free disk space is unknown', fix: 'Make `df -Pk /var/lib` work on it.' };
       if (Number(value) >= MIN_MIB) return null;
       return { problem: `/var/lib has ${value} MiB free, expected ${MIN_MIB}`, fix: 'Free disk space.' };
     case 'network':
@@ -148,9 +168,14 @@ function problemOf(
       return { problem: `${value} is its own address`, fix: 'Choose `nodeAddresses` that nothing else uses.' };
     case 'nft':
       return { problem: 'nft is not installed', fix: 'Install the package nftables; its service can stay disabled.' };
-    case 'version':
+    case 'isolation':
       return {
-        problem: `it needs ${value} ${least} or later, and has ${found}`,
+        problem: "its systemd cannot isolate a node's services: it does not know ProtectProc",
+        fix: 'Use systemd 247 or later, for example Debian 12.',
+      };
+    case 'glibc':
+      return {
+        problem: `it needs glibc ${MIN_GLIBC} or later, and has ${value || 'none'}`,
         fix: 'Use a newer distribution, for example Debian 12.',
       };
     case 'noexec':
@@ -186,6 +211,13 @@ function problemOf(
   }
 }
 
+/** @throws QuorateError `QRT-HOST-UNFIT` with all problems and their fixes */
+export function assertNoProblems({ host }: HostShell, problems: readonly HostProblem[]): void {
+  if (problems.length === 0) return;
+  const message = `the host ${host.address} cannot run a node: ${problems.map(({ problem }) => problem).join('; ')}`;
+  throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(problems.map(({ fix }) => fix))].join(' '));
+}
+
 /**
  * Checks a host before a machine is made on it.
  *
@@ -194,11 +226,7 @@ function problemOf(
  */
 export async function assertHostReady(shell: HostShell, needs: HostRequirements, taken: string | null): Promise<void> {
   const { address } = shell.host;
-  const missing = await hostProblems(shell, needs);
-  if (missing.length > 0) {
-    const message = `the host ${address} cannot run a node: ${missing.map(({ problem }) => problem).join('; ')}`;
-    throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(missing.map(({ fix }) => fix))].join(' '));
-  }
+  assertNoProblems(shell, await hostProblems(shell, needs));
   if (taken === null || hasPortBlock(taken)) return;
   // A packet to the discard port makes the kernel ask who has the address. A host does not hear its own machines.
   const script = `bash -c 'echo > /dev/udp/${taken}/9' 2>/dev/null || true

@@ -12,7 +12,7 @@ import {
   TUNNEL_PROGRAM,
 } from '../../schema/index.js';
 import { HostedNode, LOCK } from './node.js';
-import type { HostProblem } from './requirements.js';
+import { assertNoProblems, filterCheck, filterProblems, type HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
 import type { HostedName } from './unit.js';
 
@@ -64,7 +64,7 @@ chmod 0755 nft`;
 const NFT_FIX = "Install the package nftables on it, or let it reach its distribution's mirror.";
 const MIRROR_SECONDS = 120;
 
-/** Whether a deploy could give a node `nft`. Only a download shows that; it goes to a temporary directory. */
+/** Whether a deploy could give a node a usable `nft`. Only a download shows that; it goes to a temporary directory. */
 export async function missingNft(shell: HostShell): Promise<readonly HostProblem[]> {
   const script = `if command -v nft > /dev/null || ls -d ${SERVICES_HOME}/*/nft/files > /dev/null 2>&1; then exit 0; fi
 scratch=$(mktemp -d /var/tmp/quorate-nft.XXXXXX)
@@ -73,8 +73,12 @@ trap exit HUP PIPE TERM
 # apt downloads as another user.
 chmod 0755 "$scratch"
 cd "$scratch"
-timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1 || grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'`;
-  const reason = endOfOutput(await shell.run('check its package mirror', script));
+if timeout ${MIRROR_SECONDS} sh -euc ${quotedWord(NFT)} > log 2>&1; then ${filterCheck('nft/nft')}
+else grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'; fi`;
+  const output = await shell.run('check its package mirror', script);
+  const unsupported = filterProblems(output);
+  if (unsupported.length > 0) return unsupported;
+  const reason = endOfOutput(output);
   return reason === '' ? [] : [{ problem: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
 }
 
@@ -119,12 +123,14 @@ echo $agent`;
     return { agent, engine: agent + 1 };
   }
 
-  /** Gives it `nft`. @throws QuorateError `QRT-HOST-UNFIT` when the host has none and cannot download it */
+  /** Gives it `nft`. @throws QuorateError `QRT-HOST-UNFIT` when the host has none and cannot download a usable one */
   async provideNft(): Promise<void> {
     await this.shell.run('download nftables', `cd ${this.#layout.root}\n${NFT}`).catch((cause: unknown) => {
       if (!(cause instanceof QuorateError && cause.code === 'QRT-HOST-COMMAND')) throw cause;
       throw new QuorateError('QRT-HOST-UNFIT', reasonOf(cause), `${NFT_FIX} Then deploy again.`, { cause });
     });
+    const output = await this.shell.run('check nftables', filterCheck(`${this.#layout.root}/nft/nft`));
+    assertNoProblems(this.shell, filterProblems(output));
   }
 
   /** Gives it its image, which only root can change. Files that a neighbouring node has are linked and not sent. */
@@ -187,6 +193,7 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     const { root, program } = this.#layout;
     const script = `${LOCK}
 test -e ${program}/manifest.json || { echo 'its image is missing' >&2; exit 1; }
+${this.exemptFromNeedrestart()}
 systemctl --quiet enable ${this.#unit}.service
 # A power cut must not find half a node.
 sync -f ${root} /etc/systemd/system
