@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
+import { hasTerminal } from '../lib/index.js';
 import { type Host, host } from '../schema/index.js';
 import type { SynthesisedStack } from '../terraform/synthesis.js';
 
@@ -7,17 +8,29 @@ const withHosts = z.object({
   locals: z.object({ quorate_hosts: z.array(z.object({ address: z.string(), login: z.looseObject({}).optional() })) }),
 });
 
+const withMachines = z.object({
+  resource: z.object({ quorate_hosted_machine: z.object({ machines: z.object({ environment: z.string() }) }) }),
+});
+
 /** The stack omits these when they are null. */
 const UNSET = { user: null, port: null, host_key: null, identity_file: null };
 
 /** On a terminal, logs in to the hosts of a stack: Terraform's provider cannot ask for a passphrase or password. */
 export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd: string): Promise<void> {
-  if (!configurationFile.endsWith('.json')) return;
-  const hosts = hostsIn(JSON.parse(await readFile(configurationFile, 'utf8')));
+  if (!hasTerminal() || !configurationFile.endsWith('.json')) return;
+  const configuration: unknown = JSON.parse(await readFile(configurationFile, 'utf8'));
+  const hosts = hostsIn(configuration);
   if (hosts.length === 0) return;
   const { HostShell } = await import('../drivers/index.js');
-  const { findProjectDir } = await import('../environment/project.js');
-  await HostShell.logInFirst(hosts, findProjectDir(cwd));
+  const { findProjectDir, openEnvironment } = await import('../environment/index.js');
+  const project = findProjectDir(cwd);
+  await HostShell.logInFirst(hosts, project);
+  const name = withMachines.safeParse(configuration).data?.resource.quorate_hosted_machine.machines.environment;
+  if (name === undefined) return;
+  // This logs in to the hosts that have a node, which the stack may no longer list. The plan reports a broken store.
+  await openEnvironment(project, name)
+    .clientAt({ type: 'hosts', services: true })
+    .catch(() => undefined);
 }
 
 /** The hosts of a synthesized stack. */

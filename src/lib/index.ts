@@ -25,12 +25,14 @@ export { identitiesOf, identityOf, isAlive, type ProcessIdentity } from './proce
 export { endOfOutput, howItFailed, maskSecrets } from './program-output.js';
 export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
+export { askPassword, hasTerminal, isSet, readHidden } from './secret-prompt.js';
 export { Serializer, serialized } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';
 export { type CommandIO, drawsLists, forJobLog, processIO, REDRAW } from './terminal.js';
 export { terminate, terminateEngine, terminateProcess } from './terminate.js';
+export { keepPassword, passwordAccess, typedPasswords } from './typed-passwords.js';
 export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';
 export { isRefusal, nullOn, WebRefusal, type WebRequest, webJson, webRequest } from './web-request.js';
 export { wrap } from './wrap.js';

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { execa } from 'execa';
 import * as z from 'zod';
+import { passwordAccess } from '../lib/index.js';
 import { maskShapes, QuorateError } from '../schema/index.js';
 import { stateErrorIn, stateWrapper } from './shared-state.js';
 
@@ -53,7 +54,7 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
     const [program = '', ...words] = [...wrapper, terraformBinary(), ...args];
     const child = spawn(program, words, {
       cwd: options.dir,
-      env: { ...process.env, TF_IN_AUTOMATION: '1', ...options.env },
+      env: { ...process.env, ...passwordAccess(), TF_IN_AUTOMATION: '1', ...options.env },
       stdio: ['ignore', output, output],
       detached: true,
     });

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { mirroredScript } from '../distribution/index.js';
+import { passwordAccess } from '../lib/index.js';
 import { type HandOver, SERVES_PROCESS } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 
@@ -99,7 +100,7 @@ function versionIn(dir: string): string | null {
 function launch(script: string, dir: string): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
     cwd: dir,
-    env: { ...process.env, [SERVES_PROCESS]: String(process.pid) },
+    env: { ...process.env, ...passwordAccess(), [SERVES_PROCESS]: String(process.pid) },
     stdio: ['pipe', 'pipe', 'ignore'],
     // Ctrl-C reaches it through Terraform.
     detached: true,

@@ -1,8 +1,7 @@
-import { createInterface } from 'node:readline';
-import { Readable, Writable } from 'node:stream';
+import { Readable } from 'node:stream';
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { textOf } from '../../lib/index.js';
+import { readHidden, textOf } from '../../lib/index.js';
 import { labHoldsShares } from '../../operations/keys/report.js';
 import { QuorateError } from '../../schema/index.js';
 import { hintAtOwnShare } from '../keys/recipes.js';
@@ -15,8 +14,6 @@ const LEAST_BYTES = 16;
 const SHARE_BYTES = 33;
 /** If there is only one share, it is the key itself. */
 const KEY_BYTES = 32;
-/** How long to wait for another line: pasted lines arrive at once, and nobody types the next one so soon. */
-const PASTED_MS = 150;
 
 /** Where a share comes from. */
 export interface ShareInput {
@@ -145,29 +142,10 @@ async function piped(
   return text;
 }
 
-function typed(
-  { stdin, ask }: ShareInput,
-  question: string,
-  isEnough: (text: string) => boolean = () => true,
-): Promise<string> {
-  // Readline puts the terminal into raw mode and echoes to its output, which is discarded here.
-  const nowhere = new Writable({ write: (_, __, done) => done() });
-  const reader = createInterface({ input: stdin, output: nowhere, terminal: true, historySize: 0 });
-  ask(question);
-  return new Promise((resolve, reject) => {
-    // Read everything that is pasted: the rest would go to the shell, which would show it.
-    let text = '';
-    reader.on('line', (line) => {
-      text += `${line}\n`;
-      if (isEnough(text)) resolve(text);
-      else setTimeout(() => resolve(text), PASTED_MS).unref();
-    });
-    reader.once('SIGINT', () => reject(new Error('ended by Ctrl-C; no share was given')));
-    reader.once('close', () => resolve(''));
-  }).finally(() => {
-    ask('\n');
-    reader.close();
-  }) as Promise<string>;
+async function typed(input: ShareInput, question: string, isEnough?: (text: string) => boolean): Promise<string> {
+  const text = await readHidden(input, question, isEnough);
+  if (text === null) throw new Error('ended by Ctrl-C; no share was given');
+  return text;
 }
 
 /** Reads the user's share from standard input; null in a lab, which has its own key to decrypt all shares. */

@@ -1,6 +1,6 @@
 import type { Entry } from '../entry.js';
 
-/** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo` without a password. */
+/** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo`. */
 export interface HostProps {
   /**
    * What `ssh` is given: an IPv4 address, a DNS name, or a `Host` that every operator has in `~/.ssh/config`. Another

@@ -1,10 +1,10 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import type { Readable } from 'node:stream';
+import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { type LoginOptions, loginName, SystemSsh } from '../../channel/index.js';
-import { endOfOutput, quotedWord } from '../../lib/index.js';
+import { endOfOutput, hasTerminal } from '../../lib/index.js';
 import { type Host, hasCode, QuorateError } from '../../schema/index.js';
+import { accountOf, type Sudo, sudoOn, verifySudo } from './sudo.js';
 
-const PRELUDE = 'export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C; umask 022\n';
 const NOTE_AFTER_MS = 2_000;
 
 /** How a host is reached. */
@@ -18,56 +18,61 @@ export class HostShell {
   private constructor(
     readonly host: Host,
     private readonly ssh: SystemSsh,
+    private readonly sudo: Sudo,
   ) {}
 
   /**
    * Logs in and runs `work`. The login is shared with other calls and processes, and ends a minute after its last use.
    *
-   * @throws QuorateError `QRT-HOST-UNKNOWN`, `QRT-HOST-KEY`, `QRT-HOST-LOGIN` or `QRT-HOST-UNREACHABLE`
+   * @throws QuorateError `QRT-HOST-UNKNOWN`, `QRT-HOST-KEY`, `QRT-HOST-LOGIN`, `QRT-HOST-SUDO` or `QRT-HOST-UNREACHABLE`
    */
   static async on<T>(host: Host, { project, ...options }: Way, work: (shell: HostShell) => Promise<T>): Promise<T> {
     const ssh = await SystemSsh.open(host, project, options);
     try {
-      return await work(new HostShell(host, ssh));
+      return await work(new HostShell(host, ssh, await sudoOn(host, ssh)));
     } finally {
       ssh.close();
     }
   }
 
   /**
-   * On a terminal, logs in to these hosts, lets `ssh` prompt where it has to, and keeps the logins until this process
+   * On a terminal, logs in to these hosts, asks for what `ssh` and sudo need, and keeps the logins until this process
    * exits. Later calls and Terraform's provider, which has no terminal, use them. A failure is left for those to report.
    */
   static async logInFirst(hosts: readonly Host[], project: string): Promise<void> {
-    if (!process.stdin.isTTY || !process.stderr.isTTY) return;
+    if (!hasTerminal()) return;
+    const logins = new Map<Host, SystemSsh>();
+    const open = async (host: Host, options: LoginOptions) =>
+      logins.set(host, await SystemSsh.open(host, project, options));
     const logIn = async (host: Host) => {
       const slow = setTimeout(() => process.stderr.write(`logging in to ${loginName(host)} …\n`), NOTE_AFTER_MS);
       // Without prompts, all logins can run at the same time.
-      const failure = await SystemSsh.open(host, project, {}).catch((error: unknown) => error);
+      const failure = await open(host, {}).catch((error: unknown) => error);
       clearTimeout(slow);
       return hasCode(failure, 'QRT-HOST-LOGIN') ? [host] : [];
     };
-    const distinct = new Map(hosts.map((host) => [host.address, host]));
+    const distinct = new Map(hosts.map((host) => [accountOf(host), host]));
     for (const host of (await Promise.all([...distinct.values()].map(logIn))).flat()) {
-      await SystemSsh.open(host, project, { interactive: true }).catch(() => undefined);
+      await open(host, { interactive: true }).catch(() => undefined);
     }
+    await Promise.allSettled([...logins].map(([host, ssh]) => sudoOn(host, ssh)));
   }
 
   /**
    * Runs a script as root and returns its output. The script must hold no secret: sudo logs it.
    *
    * @param what for the error: "could not …"
-   * @throws QuorateError `QRT-HOST-COMMAND` unless it exits with 0; `QRT-HOST-UNREACHABLE` when the connection is lost
+   * @throws QuorateError `QRT-HOST-COMMAND` unless it exits with 0; `QRT-HOST-SUDO`; `QRT-HOST-UNREACHABLE` when
+   *   the connection is lost
    */
   async run(what: string, script: string, input?: Readable): Promise<string> {
-    const { code, stdout, stderr } = await this.ssh.run(asRoot(script), input);
+    const { code, stdout, stderr } = await this.ssh.run(this.sudo.wrap(script), prefixed(this.sudo.preamble, input));
     if (code === 0) return stdout;
+    if (/\bsudo\b/.test(stderr)) await verifySudo(this.host, this.ssh);
     throw new QuorateError(
       'QRT-HOST-COMMAND',
       `${loginName(this.host)} could not ${what}: ${endOfOutput(stderr) || `exit ${code}`}`,
-      /\bsudo\b/.test(stderr)
-        ? `Let ${this.host.user ?? 'your user'} use sudo without a password, or log in as root.`
-        : '`quorate doctor` with the name of the environment shows what the host is missing.',
+      '`quorate doctor` with the name of the environment shows what the host is missing.',
     );
   }
 
@@ -79,7 +84,9 @@ export class HostShell {
    * connection was lost.
    */
   spawn(script: string): ChildProcessWithoutNullStreams {
-    return this.ssh.spawn(asRoot(script));
+    const child = this.ssh.spawn(this.sudo.wrap(script));
+    child.stdin.write(this.sudo.preamble);
+    return child;
   }
 
   /** The addresses of both ends as the server sees them. Behind a jump host, `client` is the jump host's. */
@@ -90,6 +97,10 @@ export class HostShell {
   }
 }
 
-function asRoot(script: string): string {
-  return `set -- sh -euc ${quotedWord(PRELUDE + script)}\n[ "$(id -u)" = 0 ] || set -- sudo -n "$@"\nexec "$@"`;
+function prefixed(preamble: string, input?: Readable): Readable | undefined {
+  if (preamble === '') return input;
+  const both = new PassThrough().on('error', () => undefined);
+  both.write(preamble);
+  // A failure of either stream destroys the other.
+  return input ? pipeline(input, both, () => undefined) : both.end();
 }

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { SealedStore } from '../../custody/index.js';
 import { type Environment, locationsOf } from '../../environment/index.js';
+import { isSet } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { bucketOf, DiskStore, isDenied } from '../../state/index.js';
@@ -105,8 +106,4 @@ function passing({ type }: StateBackend, env: Surroundings['env']): string | nul
   if (type !== 'local') return `the Terraform state is elsewhere (${type})`;
   if (isSet(env['CI'])) return 'CI is set';
   return isSet(env['TFC_RUN_ID']) ? 'this is a run of HCP Terraform, whose computers are used once' : null;
-}
-
-function isSet(value: string | undefined): boolean {
-  return value !== undefined && !['', '0', 'false'].includes(value.toLowerCase());
 }

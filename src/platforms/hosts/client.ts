@@ -215,7 +215,10 @@ export class HostsClient implements PlatformClient {
   async #poll(machine: EnrolledMachine): Promise<readonly [MachineState, silent: boolean]> {
     this.#refusals.delete(machine.id);
     const failed = (error: unknown) => {
-      if (hasCode(error, 'QRT-HOST-DISK') || (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')) {
+      if (
+        hasCode(error, 'QRT-HOST-DISK', 'QRT-HOST-SUDO') ||
+        (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')
+      ) {
         this.#refusals.set(machine.id, { code: error.code, message: error.message, fix: error.fix });
       }
       return null;

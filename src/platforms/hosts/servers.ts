@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
+import { hasTerminal } from '../../lib/index.js';
 import { type Host, hasPortBlock, QuorateError } from '../../schema/index.js';
 import { noMachine } from '../client.js';
 import { type EnrolledMachine, MachineRegistry } from '../machine-registry.js';
@@ -29,9 +30,9 @@ export class Servers {
     return (await this.registry.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
   }
 
-  /** On a terminal, logs in to the nodes' hosts now, so that `ssh` can ask for a passphrase before anything else runs. */
+  /** On a terminal, logs in to the nodes' hosts now, so that the prompts of `ssh` and sudo come before anything else. */
   async logInFirst(): Promise<void> {
-    if (!process.stdin.isTTY) return;
+    if (!hasTerminal()) return;
     await HostShell.logInFirst(
       (await this.nodes()).flatMap(({ host }) => host ?? []),
       this.#project,

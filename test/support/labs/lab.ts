@@ -249,7 +249,7 @@ export class Lab {
   }
 
   /** Only tools, engine cache and runtime directory are those of the developer. */
-  private environmentVariables(): Record<string, string> {
+  environmentVariables(): Record<string, string> {
     const { PATH = '', TMPDIR, XDG_RUNTIME_DIR, XDG_CACHE_HOME = path.join(homedir(), '.cache') } = process.env;
     return {
       PATH,

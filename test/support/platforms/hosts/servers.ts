@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
 import type { HostProps } from '../../../../src/index.js';
+import { quotedWord } from '../../../../src/lib/index.js';
 import type { Kind } from '../../stock/hypervisor.js';
 import type { Rig } from '../../stock/rig.js';
 import type { Image } from '../../stock/systems.js';
@@ -38,6 +39,14 @@ export async function makeServers(
     return { name, address, zone: `rack-${name}`, nodeAddresses, hostKey, user: 'admin', identityFile };
   };
   return await Promise.all(names.map(make));
+}
+
+/** Makes the user's sudo ask for this password, as Ubuntu's installer does. */
+export async function requirePassword(rig: Rig, { name }: Server, password: string): Promise<void> {
+  await rig.run(
+    name,
+    `printf 'admin:%s\\n' ${quotedWord(password)} | chpasswd && sed -i s/NOPASSWD:// /etc/sudoers.d/*`,
+  );
 }
 
 const FOOTPRINT = `find /etc /usr /opt /srv /root -xdev ! -type d -printf '%p %s %l\\n' | sort | sha256sum

@@ -11,6 +11,7 @@ import { LabAccess, MOUNT } from '../../labs/lab-access.js';
 import { PAUSE_MS } from '../../labs/own-machines.js';
 import { SimulatedMac } from '../../mac.js';
 import type { Kind } from '../../stock/hypervisor.js';
+import type { Image } from '../../stock/systems.js';
 import { BehindJumpHost, quorateIn, startServers } from './jump-host.js';
 import { SPEED } from './rented.js';
 import type { Server } from './servers.js';
@@ -53,10 +54,10 @@ export class Team extends BehindJumpHost {
   #token = '';
 
   /** Starts the servers. The project is still empty. */
-  static async start(kind: Kind, releases: readonly string[]): Promise<Team> {
+  static async start(kind: Kind, releases: readonly string[], images: readonly Image[] = []): Promise<Team> {
     // The operators cannot download them.
     for (const version of releases) await acquireEngine({ name: 'openbao', version }, { policy: 'vendor' });
-    const { servers, ...network } = await startServers(kind, ['one', 'two', 'three']);
+    const { servers, ...network } = await startServers(kind, ['one', 'two', 'three'], images);
     const team = new Team(network, Lab.installed('prod'));
     [team.servers, team.releases] = [servers as Team['servers'], releases];
     await team.run(team.jump, ACCOUNTS);
