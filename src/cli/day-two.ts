@@ -3,7 +3,7 @@ import { type ClusterSpec, readSpec } from '../cluster/index.js';
 import { assertOwnStore, type Environment, environmentOf, notDeployed } from '../environment/index.js';
 import { type CommandIO, interruptible } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
-import { foresee, runOperation } from '../operations/job/run.js';
+import { type ForeseenStep, foresee, runOperation } from '../operations/job/run.js';
 import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
@@ -44,12 +44,12 @@ export function runDayTwo<R>(
     const { environment, spec } = await deployed(io.cwd, name);
     const preparation = await prepare(environment, spec);
     await interruptible(async (signal) => {
+      const progress = json ? () => undefined : io.note;
       if (plan) {
-        const steps = await foresee(environment, spec, kind, preparation, signal);
+        const steps = await foresee(environment, spec, kind, preparation, signal, progress);
         io.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));
         return;
       }
-      const progress = json ? () => undefined : io.note;
       const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
       io.print(json ? JSON.stringify(result, null, 2) : render(result));
     });
@@ -59,9 +59,11 @@ export function runDayTwo<R>(
   });
 }
 
-export function renderSteps(steps: readonly { readonly step: string; readonly reason: string }[]): string {
+export function renderSteps(steps: readonly ForeseenStep[]): string {
   if (steps.length === 0) return 'nothing to do';
-  return steps.map(({ step, reason }, index) => `${index + 1}. ${step}: ${reason}`).join('\n');
+  return steps
+    .map(({ step, reason, details = [] }, index) => [`${index + 1}. ${step}: ${reason}`, ...details].join('\n   '))
+    .join('\n');
 }
 
 /**

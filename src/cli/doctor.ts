@@ -5,6 +5,7 @@ import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
 import { type Finding, fail, ok } from './doctor/finding.js';
+import { checkNodeUrls } from './doctor/node-urls.js';
 import { checkRecovery } from './doctor/recovery.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 
@@ -27,11 +28,12 @@ export function doctorCommand(io: CommandIO = processIO): Command {
         const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
         const { findings, configuration } = await checkStack(io, environment);
         const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };
-        const [ofHost, { recovery, findings: ofRecovery }] = await Promise.all([
+        const [ofHost, { recovery, findings: ofRecovery }, ofUrls] = await Promise.all([
           examine(surroundings),
           checkRecovery(surroundings),
+          checkNodeUrls(surroundings),
         ]);
-        const checks = [...ofHost, ...findings, ...ofRecovery];
+        const checks = [...ofHost, ...findings, ...ofUrls, ...ofRecovery];
         const ready = checks.every(({ result }) => result !== 'fail');
         const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
         if (json) io.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));

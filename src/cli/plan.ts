@@ -1,10 +1,13 @@
 import type { Command } from 'commander';
+import { type ClusterSpec, destroyedUrlProblems, type Observation, readPublishedUrls } from '../cluster/index.js';
 import {
   assertCurrentStore,
   assertOwnStore,
+  type Environment,
   environmentOf,
   notDeployed,
   observeWithSettings,
+  withCluster,
 } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
@@ -31,10 +34,33 @@ export function planCommand(io: CommandIO = processIO): Command {
         const observed = await observeWithSettings(environment);
         if (!observed) throw notDeployed(environment);
         await assertCurrentStore(environment, observed.observation);
-        const report = planReportOf(observed.spec, observed.observation, Date.now(), observed.namespaces);
+        const planned = planReportOf(observed.spec, observed.observation, Date.now(), observed.namespaces);
+        const report = { ...planned, risks: [...planned.risks, ...(await urlRisks(environment, observed, planned))] };
         io.print(json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(io.interactive, io.env)));
         return PLAN_EXIT[report.outcome];
       }),
     );
   return withExitCodes(command, { 0: 'nothing to do', 1: 'held, refused or failed', 2: 'there are steps to take' });
+}
+
+/** What in the engine points to machines that the next deploy destroys. */
+async function urlRisks(
+  environment: Environment,
+  { spec, observation }: { readonly spec: ClusterSpec; readonly observation: Observation },
+  { nodes }: PlanReport,
+): Promise<PlanReport['risks']> {
+  const machines = [
+    ...Object.values(spec.members),
+    ...observation.nodes.map(({ machine }) => ({ ...machine, machine_id: machine.id })),
+  ];
+  const staying = Object.values(spec.hosts ?? {}).flatMap(({ node_addresses }) => node_addresses);
+  const destroyed = machines
+    .filter(({ machine_id }) => nodes.find(({ id }) => id === machine_id)?.desired?.new_machine !== false)
+    .map((one) => ({ ...one, serverStays: staying.includes(one.address) }));
+  if (destroyed.length === 0) return [];
+  const urls = await withCluster(environment, spec, ({ logins }) => readPublishedUrls(logins, observation, 'all'));
+  return destroyedUrlProblems(spec, urls, destroyed).map(({ code, message, fix }) => ({
+    code,
+    message: `${message}. ${fix}`,
+  }));
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { externalLines } from '../cluster/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import type { Restored } from '../operations/restore/report.js';
 import { restoreJob } from '../operations/restore/restore.js';
@@ -25,7 +26,7 @@ export function restoreCommand(io: CommandIO = processIO): Command {
 }
 
 function renderRestored(
-  { snapshot, safety_snapshot, cluster_id, lost, leader, voters, recovery_ms }: Restored,
+  { snapshot, safety_snapshot, cluster_id, lost, external, leader, voters, recovery_ms }: Restored,
   name: string,
 ): string {
   const back =
@@ -35,6 +36,7 @@ function renderRestored(
   return [
     `restored ${snapshot}: ${leader} is the leader of ${voters.length} voters, all verified, after ${seconds(recovery_ms)}`,
     `lost: ${lost.text}`,
+    ...externalLines(external),
     ...back,
   ].join('\n');
 }

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import type { ClusterSpec } from '../cluster/index.js';
+import { type ClusterSpec, ExternalCheck, externalLines, type JobContext } from '../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
-import { foresee, runOperation } from '../operations/job/run.js';
+import { foresee, readCluster, runOperation } from '../operations/job/run.js';
 import { returnJob } from '../operations/rollback/allow-downgrade.js';
 import { type RestoreCost, restoreCost } from '../operations/rollback/restore-cost.js';
 import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
@@ -73,6 +73,8 @@ async function goBack(
   const { name } = environment;
   const { id, engine } = cost.snapshot;
   await interruptible(async (signal) => {
+    const preview = (ctx: JobContext) => new ExternalCheck({ ...ctx, progress: io.note }, cost.snapshot).preview();
+    for (const line of externalLines(await readCluster(environment, spec, preview, signal))) io.print(line);
     if (plan) {
       await foresee(environment, spec, 'rollback', returnJob(id), signal);
       return;

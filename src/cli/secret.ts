@@ -11,6 +11,7 @@ import {
 import { withForeignSnapshot } from '../operations/secrets/foreign.js';
 import { secretRescueJob } from '../operations/secrets/rescue.js';
 import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
+import { revokeAgainJob } from '../operations/secrets/revoke-again.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand, runOrFail } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
@@ -20,7 +21,7 @@ interface Options extends OpeningOptions, DayTwoOptions {
   readonly snapshot: string;
 }
 
-/** `quorate secret diff|restore|rescue ENV PATH`. In the first two, ENV may be the URL of any cluster. */
+/** `quorate secret diff|restore|rescue|revoke-again ENV`. In the first two, ENV may be the URL of any cluster. */
 export function secretCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const foreign = <R extends object>(
     url: string,
@@ -75,7 +76,24 @@ export function secretCommand(io: CommandIO = processIO, input: ShareInput = own
       render: ({ engine, secrets }) => `every node can read the ${secrets} secrets in ${engine}`,
     }),
   );
-  return new Command('secret').addCommand(diff).addCommand(restore).addCommand(rescue);
+  return new Command('secret')
+    .addCommand(diff)
+    .addCommand(restore)
+    .addCommand(rescue)
+    .addCommand(revokeAgainCommand(io));
+}
+
+function revokeAgainCommand(io: CommandIO): Command {
+  const command = environmentCommand('revoke-again')
+    .description('revoke the certificates that a restore made valid again; needs a token that may revoke them')
+    .requiredOption('--snapshot <id>', 'id of the snapshot that was restored');
+  return dayTwoOptions(command).action((name: string, options: Pick<Options, 'plan' | 'json' | 'snapshot'>) =>
+    runDayTwo(io, name, options, {
+      kind: 'secret-revoke-again',
+      prepare: (environment) => revokeAgainJob(environment, { snapshot: options.snapshot, token: tokenOf(io) }),
+      render: ({ revoked }) => `certificates revoked again: ${revoked.length}`,
+    }),
+  );
 }
 
 const isUrl = (name: string): boolean => name.includes('://');
@@ -102,23 +120,30 @@ function misuseOf(name: string, { snapshot, plan, config, credentials, shares, p
   return plan && "with a URL there is no '--plan'; `quorate secret diff` shows what a restore would change";
 }
 
-const SIGNS = { missing: '-', changed: '~', added: '+', same: ' ' } as const;
+const SIGNS = { missing: '-', changed: '~', added: '+', unknown: '?', same: ' ' } as const;
+const NOT_COMPARED = 'passwords and keys were not compared, and may differ: the engine never returns them';
 
-function renderDiff({ snapshot, taken, secrets }: SecretDiff): string {
+function renderDiff({ snapshot, taken, secrets, complete }: SecretDiff): string {
   const lines = secrets
     .filter(({ state }) => state !== 'same')
     .map(({ path, state, keys }) => `${SIGNS[state]} ${path}${state === 'changed' ? `: ${keys.join(', ')}` : ''}`);
   const same = secrets.length - lines.length;
-  const head = `since snapshot ${snapshot} of ${taken} (- missing, ~ changed, + added):`;
-  return [...(lines.length > 0 ? [head, ...lines] : []), `${same} as in snapshot ${snapshot}`].join('\n');
+  const head = `since snapshot ${snapshot} of ${taken} (- missing, ~ changed, + added${complete ? '' : ', ? not fully readable'}):`;
+  return [
+    ...(lines.length > 0 ? [head, ...lines] : []),
+    `${same} as in snapshot ${snapshot}`,
+    ...(complete ? [] : [NOT_COMPARED]),
+  ].join('\n');
 }
 
-function renderRestore({ snapshot, restored, enabled, refused, lost }: SecretRestore): string {
+function renderRestore({ snapshot, restored, enabled, refused, lost, complete }: SecretRestore): string {
   const lines = [
     ...(enabled === null ? [] : [`${enabled} was disabled and is enabled again`]),
     ...(restored.length > 0 ? [`restored from snapshot ${snapshot}:`, ...restored.map((path) => `  ${path}`)] : []),
     ...(refused.length > 0 ? ['not restored:', ...refused.map(({ path, reason }) => `  ${path}: ${reason}`)] : []),
     ...(lost === null ? [] : [`no snapshot can restore these: ${lost}`]),
   ];
+  if (!complete && lost === null)
+    return [...(lines.length > 0 ? lines : ['nothing was restored']), NOT_COMPARED].join('\n');
   return lines.length > 0 ? lines.join('\n') : `nothing to restore: everything matches snapshot ${snapshot}`;
 }

@@ -15,6 +15,7 @@ export {
 export { type KeysState, keysState } from './keys/state.js';
 export { type ClientIdentity, Logins } from './logins.js';
 export * from './model/index.js';
+export { allMounts } from './mounts.js';
 export {
   namespaceRisk,
   namespaceWarning,
@@ -22,6 +23,9 @@ export {
   sealableNamespaces,
   sealedNamespaces,
 } from './namespaces.js';
+export { readPublishedUrls } from './node-urls/check.js';
+export { destroyedUrlProblems, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
+export type { PublishedUrls } from './node-urls/read.js';
 export { observeNodes } from './observe/nodes.js';
 export { leaderOf, type Observation, observe, observeWithRetry } from './observe/observe.js';
 export {
@@ -81,6 +85,9 @@ export { canLoseVote, isRemovalConfirmed } from './plan/quorum.js';
 export { awaitReplaced, RESTORED_MS } from './restore/await-replaced.js';
 export { verifyEveryVoter } from './restore/await-serving.js';
 export { type ChosenSnapshot, chooseSnapshot, type Loss, lossOf, recordedWith } from './restore/choose-snapshot.js';
+export { ExternalCheck } from './restore/external/check.js';
+export { type ExternalReport, externalLines } from './restore/external/effects.js';
+export { type Revocation, readRestoreRecord } from './restore/external/record.js';
 export { giveKeyOfSnapshot } from './restore/peer-keys.js';
 export { restoreSnapshot } from './restore/restore-snapshot.js';
 export { sendAhead, upload } from './restore/upload.js';

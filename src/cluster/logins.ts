@@ -32,6 +32,8 @@ const SPARE_MS = 30_000;
 /** Logs in to the nodes by certificate. Keeps one client per role and address until its token expires. */
 export class Logins {
   private readonly sessions = new Map<string, Session>();
+  /** Concurrent callers share a login. */
+  private readonly pending = new Map<string, Promise<EngineClient>>();
   private readonly plain = new Map<string, EngineClient>();
 
   /**
@@ -49,6 +51,12 @@ export class Logins {
     const key = `${role}@${address}`;
     const known = this.sessions.get(key);
     if (known && known.expires - Date.now() > SPARE_MS) return known.client;
+    const login = this.pending.get(key) ?? this.logIn(role, address, through).finally(() => this.pending.delete(key));
+    this.pending.set(key, login);
+    return await login;
+  }
+
+  private async logIn(role: string, address: string, through?: ThroughBalancer): Promise<EngineClient> {
     const client = await this.connect(role, address, through);
     const grant = await client.cert(CERTIFICATE_MOUNT).login(role);
     const expires = Date.now() + grant.lease_duration * 1000;
@@ -58,7 +66,7 @@ export class Logins {
       expires,
       identityPolicies: grant.identity_policies ?? [],
     };
-    this.sessions.set(key, session);
+    this.sessions.set(`${role}@${address}`, session);
     return session.client;
   }
 
@@ -107,6 +115,7 @@ export class Logins {
 
   /** Drops every token. After a restore the engine no longer knows them. */
   forget(): void {
+    this.pending.clear();
     this.sessions.clear();
   }
 

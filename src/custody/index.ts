@@ -3,7 +3,7 @@ export { findKey } from './find-key.js';
 export { roleOf } from './issue.js';
 export { KmsSigner } from './kms-signer.js';
 export { KnownAuthorities } from './known-authorities.js';
-export { namesOfAll } from './node-names.js';
+export { clusterServerName, namesOfAll } from './node-names.js';
 export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/master-key.js';
 export { findKeyInShares, keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
 export { nameOfKey } from './pgp/holders.js';
@@ -18,7 +18,7 @@ export {
 } from './pgp/personal-keys.js';
 export { parseRecipients, type Recipient } from './pgp/recipient.js';
 export { type CertificateRole, certificateRoles } from './roles/certificate-roles.js';
-export { AUTH_LISTS, NAMESPACE_DEPTH, policyDocuments } from './roles/documents.js';
+export { AUTH_LISTS, NAMESPACE_DEPTH, PKI_URL_PATHS, policyDocuments } from './roles/documents.js';
 export { RENEWAL_TTL, type Renewal, renewalOf, renewedBy } from './roles/renewal.js';
 export { ROLES, type RoleName } from './roles/role.js';
 export { decideInitialization } from './sealed/decide.js';

@@ -8,6 +8,8 @@ import {
   type OperationState,
   OpStateStore,
   observeWithRetry,
+  type PublishedUrls,
+  readPublishedUrls,
   readSpec,
   type SealableNamespace,
   SettingsCheck,
@@ -77,20 +79,28 @@ export async function observeWithSettings(
   scope?: SettingsScope,
   progress?: (line: string) => void,
 ): Promise<
-  | { readonly spec: ClusterSpec; readonly observation: Observation; readonly namespaces: readonly SealableNamespace[] }
+  | {
+      readonly spec: ClusterSpec;
+      readonly observation: Observation;
+      readonly urls: PublishedUrls;
+      readonly namespaces: readonly SealableNamespace[];
+    }
   | undefined
 > {
+  let urls: PublishedUrls = { urls: [], unread: [] };
   let namespaces: readonly SealableNamespace[] = [];
   const observed = await withObservation(environment, async (access, spec, opState) => {
     const observation = await observeWithRetry(access, spec, opState, progress);
+    const readingUrls = readPublishedUrls(access.logins, observation, 'quick');
     const check = new SettingsCheck(access, spec, 'configure', scope);
     const differences = await check.differences(observation);
     namespaces = await sealableNamespaces(access, observation);
+    urls = await readingUrls;
     const { cluster } = observation.observed;
     const refused = cluster && check.refusal && { cluster: { loginFailure: check.refusal, ...cluster } };
     return { ...observation, observed: { ...observation.observed, ...refused, differences } };
   });
-  return observed && { ...observed, namespaces };
+  return observed && { ...observed, urls, namespaces };
 }
 
 async function withObservation(

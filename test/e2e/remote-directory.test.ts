@@ -78,6 +78,7 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', (
     await here.environment.snapshots.remove(id);
     await quorate(['snapshot', 'fetch', name, id]);
     await quorate(['restore', name, '--snapshot', id]);
+    await quorate(['secret', 'revoke-again', name, '--snapshot', id]);
     here.cluster.logins.forget();
     expect(await (await kv(here, name)).get('later')).toBeNull();
 

@@ -1,9 +1,12 @@
 import type { EngineClient } from '../../engine/index.js';
 import { hasPortBlock, ipOf, PORTS } from '../../schema/index.js';
+import { endpointUrl } from '../node-urls/findings.js';
+import { providerIssuers } from '../node-urls/read.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import type { Setting } from './setting.js';
 
 const PATH = 'identity/oidc/config';
+const PROVIDER = 'identity/oidc/provider/default';
 
 /**
  * The issuer of identity tokens: the URL at which clients reach the cluster. Without one the engine names the
@@ -11,11 +14,11 @@ const PATH = 'identity/oidc/config';
  *
  * An issuer that is set is never changed, not even ours when the stack gets other names: verifiers rely on it.
  */
-export function issuerSettings({ names, balancer_address, port, members }: ClusterSpec): readonly Setting[] {
-  const server = Object.values(members).find(({ address }) => hasPortBlock(address));
-  const host = names?.[0] ?? balancer_address ?? (server ? ipOf(server.address) : null);
-  if (host === null) return [];
-  const issuer = `https://${host}:${port ?? PORTS.api}`;
+export function issuerSettings(spec: ClusterSpec): readonly Setting[] {
+  const endpoint = endpointUrl(spec);
+  const server = Object.values(spec.members).find(({ address }) => hasPortBlock(address));
+  const issuer = endpoint ?? (server && `https://${ipOf(server.address)}:${spec.port ?? PORTS.api}`);
+  if (issuer === undefined) return [];
   const isSet = async (engine: EngineClient) => Boolean((await engine.read(PATH))?.['issuer']);
   return [
     {
@@ -23,5 +26,21 @@ export function issuerSettings({ names, balancer_address, port, members }: Clust
       differs: async (engine) => ((await isSet(engine)) ? null : 'is not set'),
       mend: async (engine) => void (await engine.write(PATH, { issuer })),
     },
+    ...(endpoint === null ? [] : [providerSetting(endpoint)]),
   ];
+}
+
+/**
+ * The built-in OIDC provider has its own issuer. It is set only while the provider has no client, who would reject the
+ * new one. Other providers belong to whoever created them. `status` reports both.
+ */
+function providerSetting(issuer: string): Setting {
+  return {
+    what: 'issuer of the default OIDC provider',
+    differs: async (engine) => {
+      const provider = (await providerIssuers(engine)).find(({ path }) => path === PROVIDER);
+      return provider?.followsLeader && !provider.isUsed ? 'is not set' : null;
+    },
+    mend: async (engine) => void (await engine.write(PROVIDER, { issuer })),
+  };
 }

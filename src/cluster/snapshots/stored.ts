@@ -123,6 +123,13 @@ async function onAnyOf(
   throw errors[0];
 }
 
+/** Streams the archive of a snapshot from where it is stored, without copying it. */
+export async function openStored(access: Access, id: string): Promise<Readable> {
+  const machine = (await access.snapshots.has(id)) ? null : (await findStored(access, id)).machine;
+  if (machine === null) return createReadStream(access.snapshots.archiveOf(id));
+  return Readable.from((await access.platform.agent(machine)).snapshotArchive(id));
+}
+
 /** Copies a snapshot to another directory, which verifies it. */
 export async function copyStored(
   { platform, snapshots }: Access,

@@ -6,6 +6,8 @@ import { formerSharesFor } from '../keys/shares.js';
 import { autopilotChange } from '../model/index.js';
 import { namespaceWarning } from '../namespaces.js';
 import { giveSealKey, rotateSealKey } from '../peer-seal/give.js';
+import { ExternalCheck } from '../restore/external/check.js';
+import { externalLines } from '../restore/external/effects.js';
 import { restoreSnapshot } from '../restore/restore-snapshot.js';
 import { ensureLocal, findStored } from '../snapshots/stored.js';
 import { membersOf } from '../spec/cluster-spec.js';
@@ -129,7 +131,10 @@ async function tryVersion(context: HookContext, from: string | undefined): Promi
 async function restore(context: HookContext, snapshotId: string): Promise<void> {
   const { manifest } = await findStored(context.access, snapshotId);
   await ensureLocal(context.access, manifest);
-  await restoreSnapshot(context, { manifest, former: await formerSharesFor(context.access, manifest) });
+  const former = await formerSharesFor(context.access, manifest);
+  const check = new ExternalCheck(context, manifest);
+  await check.before(() => restoreSnapshot(context, { manifest, former }));
+  for (const line of externalLines(await check.finish())) context.progress(line, 'notice');
 }
 
 /** Changes autopilot settings; what is not named keeps its value. Durations go to the engine as whole seconds. */

@@ -113,7 +113,7 @@ function observerRules({ policies, auth_methods, plugins = [] }: ConfigurableNam
     [`${RENEWAL_MOUNT}/roles/*`]: ['read'],
     // The engine requires `sudo` to list audit devices. Without `create`, `update` or `delete` it allows no changes.
     'sys/audit': ['read', 'sudo'],
-    'identity/oidc/config': ['read'],
+    ...issuerRules(''),
     ...catalogueReadingRules(plugins),
     ...Object.fromEntries(policies.map((name) => [`sys/policies/acl/${name}`, ['read'] as const])),
     ...Object.fromEntries(
@@ -177,6 +177,7 @@ interface ConfigurableNames {
  */
 function configureRules({ policies, auth_methods, plugins = [] }: ConfigurableNames): PolicyRules {
   return {
+    ...urlRules,
     ...ownRules,
     ...registeringRules(plugins),
     ...Object.fromEntries(policies.map((name) => [`sys/policies/acl/${name}`, CHANGE])),
@@ -188,6 +189,38 @@ function configureRules({ policies, auth_methods, plugins = [] }: ConfigurableNa
     ),
   };
 }
+
+/** Reads the issuers of a namespace, and whether they are in use. The list of clients has no client secret. */
+function issuerRules(namespace: string): PolicyRules {
+  return {
+    [`${namespace}identity/oidc/config`]: ['read'],
+    ...Object.fromEntries(
+      ['provider', 'client', 'role'].map((list) => [`${namespace}identity/oidc/${list}`, ['list']]),
+    ),
+  };
+}
+
+/** Where a PKI mount has the URLs that it puts into certificates. */
+export const PKI_URL_PATHS = ['config/urls', 'config/cluster', 'issuer/default'] as const;
+
+/**
+ * Reads the URLs that clients keep, in mounts with up to three path segments, namespaces included. A policy cannot
+ * select mounts by type. Secrets of KV version 2 are denied, but one of version 1 with exactly such a name would match,
+ * so only `configure` has these rules.
+ */
+const urlRules: PolicyRules = Object.fromEntries([
+  ...['', '+/', '+/+/'].flatMap((prefix) => [
+    ...Object.entries(issuerRules(prefix)),
+    ...PKI_URL_PATHS.map((path) => [`${prefix}+/${path}`, ['read']]),
+  ]),
+  ['+/data/identity/oidc/config', ['deny']],
+  ...['+/data', '+/data/+', '+/+/data'].flatMap((kv) => PKI_URL_PATHS.map((path) => [`${kv}/${path}`, ['deny']])),
+  ...['auth/+', 'auth/+/+'].flatMap((method) => [
+    [`${method}/role`, ['list']],
+    // OpenBao matches a list of `role/` against this rule.
+    [`${method}/role/+`, ['read', 'list']],
+  ]),
+]);
 
 const CHANGE = ['create', 'read', 'update', 'delete'] as const;
 
@@ -216,6 +249,7 @@ const ownRules: PolicyRules = {
   ),
   // Has the issuer of identity tokens, and nothing else.
   'identity/oidc/config': ['read', 'update'],
+  'identity/oidc/provider/default': { capabilities: ['update'], parameters: { issuer: [] } },
   // Tells which nodes are members: only their certificates are accepted.
   'sys/storage/raft/configuration': ['read'],
   'auth/token/lookup-self': ['read'],

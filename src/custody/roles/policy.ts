@@ -1,5 +1,5 @@
 /** What a policy may allow on a path. */
-type Capability = 'create' | 'read' | 'update' | 'patch' | 'delete' | 'list' | 'sudo';
+type Capability = 'create' | 'read' | 'update' | 'patch' | 'delete' | 'list' | 'sudo' | 'deny';
 
 /** Capabilities for requests that have no other parameters than these, and no other values of them. */
 interface Limited {

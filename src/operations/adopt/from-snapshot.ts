@@ -2,6 +2,8 @@ import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import {
   type ClusterSpec,
+  ExternalCheck,
+  externalLines,
   type JobContext,
   joiningProblem,
   membersOf,
@@ -75,6 +77,8 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
     const conclude = async (ctx: RunContext): Promise<Adopted> => {
       const { observed, leader, voters } = await readPlanContext(ctx);
       const took_ms = Math.round(performance.now() - began);
+      const external = await new ExternalCheck(ctx, { id: '', taken: 'the snapshot' }).withoutComparison();
+      for (const line of externalLines(external)) ctx.progress(line);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms };
     };
     if (await hasAdopted(context)) {

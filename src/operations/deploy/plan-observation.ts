@@ -11,7 +11,9 @@ import {
   OpStateStore,
   observe,
   observeWithRetry,
+  type PublishedUrls,
   type Risk,
+  readPublishedUrls,
   readSpec,
   registeredPlugins,
   SettingsCheck,
@@ -28,6 +30,7 @@ import {
   observeWithSettings,
   type PlanningAccess,
   readPlanningAccess,
+  withCluster,
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { isDenied } from '../../state/index.js';
@@ -119,6 +122,25 @@ export async function namespaceRiskToPlan(environment: Environment): Promise<Ris
   } finally {
     await view.logins.close();
   }
+}
+
+/**
+ * The URLs that the engine hands out. The login for plans may read only the issuers of the root namespace. If there is
+ * more to read, the deploy credentials are tried; a job without them gets the names of those mounts.
+ */
+export async function publishedUrlsToPlan(
+  environment: Environment,
+  spec: ClusterSpec,
+  observation: Observation,
+): Promise<PublishedUrls> {
+  const access = await readPlanningAccess(environment.store);
+  const observer = access && observerLogins(environment, access);
+  const partial =
+    observer && (await readPublishedUrls(observer, observation, 'observer').finally(() => observer.close()));
+  if (partial?.unread.length === 0) return partial;
+  const deployer = { ...environment, working: new UnsavedLogins(environment.store) };
+  const all = await withCluster(deployer, spec, ({ logins }) => readPublishedUrls(logins, observation, 'all'));
+  return partial && all.urls.length === 0 ? partial : all;
 }
 
 /** How a plan observes the cluster. Close its logins after use. @param client `elsewhere`: no agents are asked */

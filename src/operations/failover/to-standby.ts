@@ -3,6 +3,8 @@ import {
   availableShares,
   type ClusterSpec,
   copyStored,
+  ExternalCheck,
+  externalLines,
   formerShares,
   type JobContext,
   localSnapshot,
@@ -103,6 +105,8 @@ export function failoverJob(
       steps,
       conclude: async (ctx) => {
         const { leader, voters } = await readPlanContext(ctx);
+        const external = loss.snapshot && (await new ExternalCheck(ctx, loss.snapshot).withoutComparison());
+        for (const line of external ? externalLines(external) : []) ctx.progress(line);
         return {
           from: from.name,
           to: to.name,

@@ -5,6 +5,8 @@ import { type AnyStep, describeStep, reasonOf, type StepRecord } from '../../sch
 export interface JobStep {
   readonly step: AnyStep;
   readonly reason: string;
+  /** Further lines that only a plan shows, and that may take seconds to find. @default none */
+  details?(context: JobContext & Pick<Convergence, 'progress'>): Promise<readonly string[]>;
   run(ctx: Convergence): Promise<void>;
 }
 

@@ -6,6 +6,13 @@ import { interruptedSteps } from '../../state/index.js';
 import { type Preparation, runJob, warningOf } from './job.js';
 import { type Operation, operate } from './operate.js';
 
+/** A step as `--plan` shows it. */
+export interface ForeseenStep {
+  readonly step: string;
+  readonly reason: string;
+  readonly details?: readonly string[];
+}
+
 /** The steps that an operator's command would run now, in order. Takes no lock and changes nothing. */
 export async function foresee(
   environment: Environment,
@@ -13,15 +20,19 @@ export async function foresee(
   kind: string,
   prepare: Preparation<unknown>,
   signal: AbortSignal,
-): Promise<readonly { readonly step: string; readonly reason: string }[]> {
+  progress: (line: string) => void = () => undefined,
+): Promise<readonly ForeseenStep[]> {
   await assertCurrentStore(environment);
   const interrupted = await interruptedSteps(environment.store, kind);
   return await withCluster(environment, spec, async (access) => {
     const { steps } = await prepare({ access, spec, signal }, interrupted);
     const warning = await warningOf({ access, spec, signal }, steps);
+    const details = await Promise.all(steps.map((step) => step.details?.({ access, spec, signal, progress })));
+    signal.throwIfAborted();
     return steps.map(({ step, reason }, index) => ({
       step: describeStep(step),
       reason: warning !== null && index === steps.length - 1 ? `${reason}. ${warning}` : reason,
+      ...(details[index] && { details: details[index] }),
     }));
   });
 }

@@ -1,4 +1,11 @@
-import { assertLed, type JobContext, type Loss, readPlanContext } from '../../cluster/index.js';
+import {
+  assertLed,
+  ExternalCheck,
+  type ExternalReport,
+  type Loss,
+  readPlanContext,
+  type StepContext,
+} from '../../cluster/index.js';
 import type { SnapshotManifest } from '../../schema/index.js';
 
 /** What a restore did. */
@@ -8,17 +15,19 @@ export interface Restored {
   readonly safety_snapshot: string | null;
   readonly cluster_id: string;
   readonly lost: Loss;
+  readonly external: ExternalReport;
   readonly leader: string;
   readonly voters: readonly string[];
   /** From the request to restore until every voter was verified to serve, milliseconds. */
   readonly recovery_ms: number;
 }
 
-/** Reports a restore that has ended, with the current leader and voters. */
+/** Reports a restore that has ended, with the current leader and voters. @param check none after a total loss */
 export async function restoredReport(
-  context: JobContext,
-  { id, cluster_id }: SnapshotManifest,
+  context: StepContext,
+  { id, cluster_id, taken }: SnapshotManifest,
   done: Pick<Restored, 'safety_snapshot' | 'lost' | 'recovery_ms'>,
+  check?: ExternalCheck,
 ): Promise<Restored> {
   const after = await readPlanContext(context);
   return {
@@ -26,6 +35,7 @@ export async function restoredReport(
     safety_snapshot: done.safety_snapshot,
     cluster_id,
     lost: done.lost,
+    external: await (check?.finish() ?? new ExternalCheck(context, { id, taken }).withoutComparison()),
     leader: assertLed(after),
     voters: after.voters,
     recovery_ms: Math.round(done.recovery_ms),

@@ -6,7 +6,9 @@ import {
   type ChosenSnapshot,
   chooseSnapshot,
   contextOnceLed,
+  ExternalCheck,
   ensureLocal,
+  externalLines,
   holdersOf,
   listAs,
   lossOf,
@@ -66,6 +68,7 @@ function ofTheRunning(
   const again = isAgain ? 'an interrupted restore began with it; ' : '';
   let safety: SnapshotManifest | undefined;
   let recovery: number | undefined;
+  let check: ExternalCheck | undefined;
   const steps: JobStep[] = [
     {
       step: { type: 'take-safety-snapshot', before: manifest.id },
@@ -78,8 +81,10 @@ function ofTheRunning(
     {
       step: { type: 'restore-cluster', snapshot: manifest.id },
       reason: `${again}it was taken from this cluster at ${manifest.taken}; ${leader} stays the leader, writes stop for about six seconds${needs}`,
+      details: async (ctx) => externalLines(await new ExternalCheck(ctx, manifest).preview()),
       run: async (ctx) => {
-        recovery = await restoreSnapshot(ctx, fitting);
+        check = new ExternalCheck(ctx, manifest, safety?.id);
+        recovery = await check.before(() => restoreSnapshot(ctx, fitting));
       },
     },
     ...(hasSecondary(planContext.wanted) ? [listNonVoters(planContext)] : []),
@@ -87,7 +92,12 @@ function ofTheRunning(
   return {
     steps,
     conclude: async (ctx) =>
-      await restoredReport(ctx, manifest, { safety_snapshot: safety?.id ?? null, lost, recovery_ms: recovery ?? 0 }),
+      await restoredReport(
+        ctx,
+        manifest,
+        { safety_snapshot: safety?.id ?? null, lost, recovery_ms: recovery ?? 0 },
+        check,
+      ),
   };
 }
 

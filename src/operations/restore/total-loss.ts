@@ -4,6 +4,7 @@ import {
   chooseSnapshot,
   configure,
   ensureLocal,
+  externalLines,
   forgetLostNodes,
   giveKeyOfSnapshot,
   holdersOf,
@@ -71,6 +72,7 @@ export async function totalLossJob(
     {
       step: { type: 'restore-into', snapshot: manifest.id, node: firstNode },
       reason: `every node is empty and cluster ${clusterId} is only in its snapshots; ${lost.text}${needs}`,
+      details: async () => externalLines({ effects: [], not_compared: 'the mounts are known only after the restore' }),
       run: async (ctx) => {
         began = performance.now();
         await forgetLostNodes(ctx, given);

@@ -1,6 +1,16 @@
 import { type EngineClient, EngineError } from '../../engine/index.js';
+import { mapLimited } from '../../lib/index.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
-import { enableAgain, isRefusal, lostIn, type Mounted, mountedAt, treesOf, writeInPart } from './mounted.js';
+import {
+  enableAgain,
+  hasHiddenFields,
+  isRefusal,
+  lostIn,
+  type Mounted,
+  mountedAt,
+  treesOf,
+  writeInPart,
+} from './mounted.js';
 import { namespaceOf } from './namespace.js';
 import {
   ChangedMeanwhile,
@@ -22,6 +32,8 @@ export interface SecretDiff {
   /** ISO 8601. */
   readonly taken: string;
   readonly secrets: readonly SecretDifference[];
+  /** False if the path may hold passwords or keys that the engine never returns. Those were not compared. */
+  readonly complete: boolean;
 }
 
 /** What was restored. */
@@ -88,8 +100,14 @@ async function diffOf(sides: Sides, path: string, verb: 'compare' | 'restore'): 
   const now = isGone && verb === 'compare' ? null : cluster;
   const trees = mounted ? treesOf(mounted, path) : [path];
   const locations = await locationsIn(restored, trees);
-  const secrets = await comparedAll(restored, now, locations, isGone || trees[0] !== path).catch(refused(path));
-  return { snapshot, taken, secrets, mounted, isGone };
+  const found = await comparedAll(restored, now, locations, isGone || trees[0] !== path).catch(refused(path));
+  const secrets = found.map(
+    (one): Compared =>
+      one.state === 'same' && hasHiddenFields(mounted, one.path) ? { ...one, state: 'unknown' } : one,
+  );
+  const skipsContent = mounted !== undefined && trees[0] !== path && lostIn(mounted) !== undefined;
+  const complete = !skipsContent && !found.some((one) => hasHiddenFields(mounted, one.path));
+  return { snapshot, taken, secrets, complete, mounted, isGone };
 }
 
 async function writeAll(
@@ -137,8 +155,8 @@ interface ComparedDiff extends SecretDiff {
 }
 
 /** Without what only this process may see. */
-function shown({ secrets, snapshot, taken }: ComparedDiff): SecretDiff {
-  return { snapshot, taken, secrets: secrets.map(({ path, state, keys }) => ({ path, state, keys })) };
+function shown({ secrets, snapshot, taken, complete }: ComparedDiff): SecretDiff {
+  return { snapshot, taken, complete, secrets: secrets.map(({ path, state, keys }) => ({ path, state, keys })) };
 }
 
 const NOTHING: Stored = { data: null, version: null };
@@ -246,15 +264,4 @@ function existing(changed: readonly SecretDifference[]): QuorateError {
     `${names.join(', ')}${more} exist with other content than in the snapshot; nothing was changed`,
     '`quorate secret diff` lists the fields that differ. Add --overwrite to restore these as well.',
   );
-}
-
-const AT_ONCE = 16;
-
-/** Runs `work` for every item, a few at a time; the results are in the order of the items. */
-async function mapLimited<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = [];
-  for (let at = 0; at < items.length; at += AT_ONCE) {
-    results.push(...(await Promise.all(items.slice(at, at + AT_ONCE).map(work))));
-  }
-  return results;
 }

@@ -79,6 +79,18 @@ export function lostIn({ mount }: Mounted): string | undefined {
   return lost === 'nothing' ? undefined : lost;
 }
 
+const FULLY_READABLE_TYPES = ['kv', 'generic', 'cert'];
+const FULLY_READABLE_PATHS = /^(roles?|groups|static-creds)\/|^(entity|group)(-alias)?\//;
+
+/** Whether a path may have fields that can be written but not read, such as a password. Unknown plugins may. */
+export function hasHiddenFields(mounted: Mounted | undefined, path: string): boolean {
+  if (mounted === undefined || mounted.path === 'sys/') return !/^sys\/(policy|policies|quotas)\//.test(path);
+  const { type } = mounted.mount;
+  if (FULLY_READABLE_TYPES.includes(type)) return false;
+  const isKnown = type in CONTENTS || mounted.path === 'identity/';
+  return !(isKnown && FULLY_READABLE_PATHS.test(path.slice(mounted.path.length)));
+}
+
 /** The trees of a mount that cannot be listed as a whole; the path itself for all others. */
 export function treesOf({ path, mount }: Mounted, asked: string): readonly string[] {
   const trees = `${asked.replace(/^\/+|\/+$/g, '')}/` === path ? CONTENTS[mount.type]?.trees : undefined;

@@ -55,8 +55,8 @@ export async function storedAt(engine: EngineClient, { kind, mount }: Location, 
 /** How a path differs from the snapshot. Never contains a value. */
 export interface SecretDifference {
   readonly path: string;
-  /** `missing`: only in the snapshot; `added`: only in the cluster. */
-  readonly state: 'missing' | 'changed' | 'same' | 'added';
+  /** `missing`: only in the snapshot; `added`: only in the cluster; `unknown`: equal as far as it can be read. */
+  readonly state: 'missing' | 'changed' | 'same' | 'added' | 'unknown';
   /** Names of the fields that differ. */
   readonly keys: readonly string[];
 }

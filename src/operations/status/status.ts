@@ -1,5 +1,6 @@
 import {
   hasOlderPolicies,
+  nodeUrlProblems,
   type Observation,
   type SealServerView,
   sealedNamespaces,
@@ -70,7 +71,10 @@ export async function readStatus(
     escrow,
     recovery: await readRecovery(environment, observed.spec, report).catch(() => null),
     last_refusal,
-    notes: isOlder ? [newerSettings(report.environment)] : [],
+    notes: [
+      ...(isOlder ? [newerSettings(report.environment)] : []),
+      ...nodeUrlProblems(observed.spec, observed.urls).map(({ code, message, fix }) => `${code}: ${message}. ${fix}`),
+    ],
   };
 }
 

@@ -19,6 +19,7 @@ import {
   restoredSince,
 } from '../convergence.js';
 import { type Deployment, defineResource } from '../deployment.js';
+import { warnOfDestroyedUrls } from '../destroyed-urls.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import type { HandlerContext } from '../framework/index.js';
@@ -65,6 +66,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     if (planMembership(ctx, returnTo, holders, voters, await secondLeads(ctx))) {
       await warnIfPaused(ctx);
       await warnOfNamespaces(ctx);
+      await warnOfDestroyedUrls(ctx);
     }
     warnOfOtherHolders(ctx, holders);
     await warnOfMovedReads(ctx);

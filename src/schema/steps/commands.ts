@@ -36,6 +36,7 @@ export type CommandStep =
   | { readonly type: 'copy-secrets'; readonly from: string; readonly to: string }
   | { readonly type: 'replace-secrets'; readonly path: string }
   | { readonly type: 'remove-former-secrets'; readonly path: string }
+  | { readonly type: 'revoke-certificates'; readonly path: string }
   // Recoveries
   | { readonly type: 'note-survivor'; readonly node: string }
   | { readonly type: 'go-on-alone'; readonly node: string }

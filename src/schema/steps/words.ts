@@ -71,6 +71,7 @@ const WORDS: Words = {
   'open-secrets': ({ verb, path, snapshot }) => `${verb} ${path} with snapshot ${snapshot}`,
   'copy-secrets': ({ from, to }) => `copy ${from} to ${to}`,
   'replace-secrets': ({ path }) => `move it to ${path}`,
+  'revoke-certificates': ({ path }) => `revoke certificates of ${path} again`,
   'remove-former-secrets': ({ path }) => `remove what was at ${path} before`,
 
   'note-survivor': ({ node }) => `record that ${node} continues alone`,

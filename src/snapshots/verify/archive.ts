@@ -28,6 +28,9 @@ export interface ArchiveInfo {
   readonly unreadable: readonly StoredEngine[];
 }
 
+/** Receives a storage entry's key, its size, and its first 64 KiB as encoded: the key, then the encrypted value. */
+type EntryListener = (key: string, bytes: number, head: Buffer) => void;
+
 /** Files of a complete archive. The last one is written last, so that it is missing when the archive was cut off. */
 const MEMBERS = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'];
 /** Files that `SHA256SUMS` has to list. */
@@ -53,7 +56,7 @@ export async function verifyArchive(source: Readable): Promise<ArchiveInfo> {
  */
 export async function readArchive(
   streams: readonly (Readable | NodeJS.ReadWriteStream)[],
-  seen: (key: string, bytes: number) => void,
+  seen: EntryListener,
 ): Promise<{
   readonly info: ArchiveInfo;
   readonly meta: unknown;
@@ -64,9 +67,9 @@ export async function readArchive(
   const sums = new Map<string, string>();
   const texts = new Map<string, string>();
   const secrets = new VersionedSecrets();
-  const storage = generationScan((key, size) => {
+  const storage = generationScan((key, size, head) => {
     secrets.note(key);
-    seen(key, size);
+    seen(key, size, head);
   });
   const tar = extract();
   const read = (async () => {
@@ -150,7 +153,7 @@ const document = z.object({
 });
 
 /** A scan for {@link generationIn}. @param seen called with the name of every entry */
-export function generationScan(seen: (key: string, bytes: number) => void = () => undefined): StorageScan {
+export function generationScan(seen: EntryListener = () => undefined): StorageScan {
   return new StorageScan(new Set([SEAL, RECOVERY, ...Object.values(KEY_ENTRIES)]), seen);
 }
 
@@ -200,7 +203,7 @@ class StorageScan {
 
   constructor(
     private readonly wanted: ReadonlySet<string>,
-    private readonly seen: (key: string, bytes: number) => void,
+    private readonly seen: EntryListener,
   ) {}
 
   /** The value that was found under this key. */
@@ -237,7 +240,7 @@ class StorageScan {
       return;
     }
     const name = key.bytes.toString('utf8');
-    this.seen(name, bytes);
+    this.seen(name, bytes, message);
     if (!this.wanted.has(name)) return;
     const value = field(message, key.end, VALUE);
     if (value !== null) this.found.set(name, Buffer.from(value.bytes));

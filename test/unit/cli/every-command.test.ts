@@ -21,6 +21,7 @@ const CHANGING: Readonly<Record<string, readonly string[]>> = {
   'snapshot prune': ['test'],
   'secret diff': ['test', 'secret/a'],
   'secret restore': ['test', 'secret/a'],
+  'secret revoke-again': ['test', '--snapshot', 'latest'],
   'secret rescue': ['test', 'secret/a'],
   restore: ['test', '--snapshot', 'latest'],
   failover: ['test', '--to', 'test', '--yes'],

@@ -46,6 +46,7 @@ export class FakeSettings {
       },
       raft: { configuration: async () => this.members.map((node_id) => ({ node_id })) },
       cert: () => ({ role: async (name: string) => this.roles.get(name) ?? null }),
+      call: async () => ({}),
       read: async () => ({ issuer: this.issuer }),
       write: async (path: string, body: Readonly<Record<string, unknown>>) =>
         this.write(path, () => {

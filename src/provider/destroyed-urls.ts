@@ -1,0 +1,28 @@
+import { type ClusterSpec, destroyedUrlProblems } from '../cluster/index.js';
+import { observeForPlan, publishedUrlsToPlan } from '../operations/deploy/plan-observation.js';
+import type { planMembership } from './membership-plan.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
+
+type Context = Parameters<typeof planMembership>[0];
+
+/** Warns of URLs in the engine that point to a machine which this plan destroys. */
+export async function warnOfDestroyedUrls({ prior, config, provider, warn }: Context): Promise<void> {
+  // Terraform plans again during the apply.
+  if (prior === null || provider.run.hasApplied) return;
+  const { members, hosts } = config;
+  const kept = isUnknown(members) ? [] : Object.values(members).map((one) => !isUnknown(one) && one.machine_id);
+  const servers = isKnownAs<ClusterSpec['hosts']>(hosts) ? Object.values(hosts ?? {}) : [];
+  const destroyed = Object.values(prior.members)
+    .filter(({ machine_id }) => !kept.includes(machine_id))
+    .map((one) => ({
+      ...one,
+      serverStays: servers.some(({ node_addresses }) => node_addresses.includes(one.address)),
+    }));
+  if (destroyed.length === 0) return;
+  const environment = provider.environment(prior.environment);
+  const current =
+    provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
+  if (!current?.observation) return;
+  const urls = await publishedUrlsToPlan(environment, current.spec, current.observation);
+  for (const { code, message, fix } of destroyedUrlProblems(prior, urls, destroyed)) warn(`${code}: ${message}`, fix);
+}
