@@ -123,7 +123,9 @@ export {
   readSpec,
   writeSpec,
 } from './spec/spec-store.js';
+export { failingBackground, uncheckedBackground } from './status/background.js';
 export { quorumLost } from './status/cause.js';
+export { expiringAuthorities } from './status/certificates.js';
 export { lostSlots } from './status/lost-slots.js';
 export type { SealServerView } from './status/problems.js';
 export { statusOf } from './status/report.js';

@@ -52,6 +52,10 @@ const agentRules: PolicyRules = {
   'sys/metrics': ['read'],
   'auth/token/lookup-self': ['read'],
   'auth/token/renew-self': ['update'],
+  // For failing background work: the paths of mounts, and the ids and errors of irrevocable leases.
+  'sys/mounts': ['read'],
+  'sys/leases/count': ['read'],
+  'sys/leases': ['read', 'sudo'],
 };
 
 /**

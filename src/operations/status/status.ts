@@ -20,6 +20,7 @@ import { isRemote } from '../../platforms/index.js';
 import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
 import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
+import { withFindings } from './findings.js';
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
@@ -36,7 +37,7 @@ export async function readStatus(
 ): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await hasOlderPolicies(environment.store);
-  const [observed, balancer, sealServer, drill, snapshots, last_refusal] = await Promise.all([
+  const [observed, balancer, sealServer, drill, snapshots, last_refusal, authorities] = await Promise.all([
     // Drift is a problem. Settings that only a newer Quorate wants are not.
     observeWithSettings(environment, isOlder ? 'stack' : 'all', progress),
     environment.platformClient().then((client) => client.balancer()),
@@ -44,6 +45,7 @@ export async function readStatus(
     lastDrill(environment.store),
     environment.snapshots.list(),
     lastRefusal(environment),
+    environment.signer.authorities().catch(() => null),
   ]);
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
   if (!observed) return undefined;
@@ -54,7 +56,8 @@ export async function readStatus(
   const ofNodes = cause
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
     : ofCluster.problems;
-  const problems = [...ofNodes, ...sealedNamespaces(observed.namespaces)];
+  const context = { environment: ofCluster.environment, observation: observed.observation, authorities, isOlder };
+  const { problems, notes } = withFindings([...ofNodes, ...sealedNamespaces(observed.namespaces)], context);
   const report = { ...ofCluster, healthy: problems.length === 0, problems };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
@@ -73,6 +76,7 @@ export async function readStatus(
     last_refusal,
     notes: [
       ...(isOlder ? [newerSettings(report.environment)] : []),
+      ...notes,
       ...nodeUrlProblems(observed.spec, observed.urls).map(({ code, message, fix }) => `${code}: ${message}. ${fix}`),
     ],
   };
