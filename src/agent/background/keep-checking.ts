@@ -7,7 +7,7 @@ import { Survey } from './survey.js';
 
 const POLL_MS = 5_000;
 /** Surveys are audited, so their interval grows with the time since the election or the last change of a mount. */
-const SURVEY_MS = { least: 10_000, most: 10 * 60_000 };
+const SURVEY_MS = { least: 10_000, perMount: 1_000, most: 10 * 60_000 };
 const RECHECK_MS = 30_000;
 const MOUNT_CHANGED = /^\S+ \[INFO\] +\S+: (successful mount|successfully unmounted|mount tuning of description)/;
 /** 16 MiB, the size at which the log is rotated. */
@@ -56,7 +56,8 @@ class Term {
 
   async check(now: number): Promise<void> {
     await this.#readLog(now);
-    const interval = Math.min(SURVEY_MS.most, Math.max(SURVEY_MS.least, (now - this.#changedAt) / 4));
+    const least = Math.max(SURVEY_MS.least, SURVEY_MS.perMount * this.#survey.mountCount);
+    const interval = Math.min(SURVEY_MS.most, Math.max(least, (now - this.#changedAt) / 4));
     const isFull = now - this.#fullSurveyAt >= interval;
     const logged = this.#logged.current(now);
     const isFailing = this.#failedSurveys > 0 || logged.length > 0 || this.#survey.needsRecheck(now);

@@ -18,6 +18,10 @@ export class Survey {
   #leaseCounts: unknown;
   #irrevocable: readonly Failure[] = [];
 
+  get mountCount(): number {
+    return Object.keys(this.#mounts).length;
+  }
+
   /** Whether something fails, or a CRL should have been replaced by now. */
   needsRecheck(now: number): boolean {
     return this.#irrevocable.length > 0 || this.#crls.some(({ nextUpdate }) => nextUpdate <= now);

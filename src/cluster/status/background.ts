@@ -1,12 +1,12 @@
-import { shellWord } from '../../lib/index.js';
-import { type BackgroundFailure, NO_CRL, type Problem } from '../../schema/index.js';
+import { type BackgroundFailure, type EngineRelease, NO_CRL, type Problem } from '../../schema/index.js';
+import { engineCommand } from '../mounts.js';
 import { leaderOf, type Observation } from '../observe/observe.js';
 
 /** One problem for each mount and kind of background work that fails, as the leader's agent reports it. */
 export function failingBackground(observation: Observation, environment: string): Problem[] {
   const status = leaderOf(observation)?.status;
-  const cli = status?.engine.release?.name === 'openbao' ? 'bao' : 'vault';
-  return (status?.background?.failures ?? []).map((failure) => problemOf(failure, cli, environment));
+  const engine = status?.engine.release?.name ?? 'vault';
+  return (status?.background?.failures ?? []).map((failure) => problemOf(failure, engine, environment));
 }
 
 /** A note if the leader's agent cannot query its engine. */
@@ -17,15 +17,20 @@ export function uncheckedBackground(observation: Observation): string[] {
     : [];
 }
 
-function problemOf({ kind, mount, count, error }: BackgroundFailure, cli: string, environment: string): Problem {
+function problemOf(
+  { kind, mount, count, error }: BackgroundFailure,
+  engine: EngineRelease['name'],
+  environment: string,
+): Problem {
   const some = (noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+  const command = (verb: string, path: string, ...rest: string[]) => engineCommand(engine, verb, path, ...rest);
   const logs = `\`quorate logs ${environment}\``;
   switch (kind) {
     case 'revocation':
       return {
         code: 'QRT-REVOCATION-FAILING',
         message: `${some('lease')} of ${mount} cannot be revoked, so the credentials may still work: ${error}`,
-        fix: `Fix the cause. The engine gives up after six attempts: then run \`${cli} read sys/leases type=irrevocable\`, and \`${cli} lease revoke -sync ID\` for each lease.`,
+        fix: `Fix the cause. The engine gives up after six attempts: then run ${command('read', 'sys/leases', 'type=irrevocable')}, and ${command('lease', 'revoke', '-sync', 'ID')} for each lease.`,
       };
     case 'rotation':
       return {
@@ -37,7 +42,7 @@ function problemOf({ kind, mount, count, error }: BackgroundFailure, cli: string
       return {
         code: 'QRT-CRL-STALE',
         message: `a CRL of ${mount} was not rebuilt: ${error}`,
-        fix: `Run \`${cli} read ${shellWord(`${mount}crl/rotate`)}\`, and \`${cli} write ${shellWord(`${mount}config/crl`)} auto_rebuild=true\`. If no client checks its CRLs, add ${NO_CRL} to the mount's description.`,
+        fix: `Run ${command('read', `${mount}crl/rotate`)}, and ${command('write', `${mount}config/crl`, 'auto_rebuild=true')}. If no client checks its CRLs, add ${NO_CRL} to the mount's description.`,
       };
     case 'periodic':
       return {

@@ -1,4 +1,4 @@
-import { type webcrypto, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { textOf } from '../../lib/index.js';
 import { certificatesIn, QuorateError, reasonOf, subjectOf, summarizeChain } from '../../schema/index.js';
 import { signCertificate } from './end-certificate.js';
@@ -45,12 +45,12 @@ export function certificatesOf(bytes: Uint8Array): string {
 export async function vouched(
   kind: AuthorityKind,
   environment: string,
-  { keys, crypto }: Pick<SigningAuthority, 'keys' | 'crypto'>,
+  signer: Pick<SigningAuthority, 'keys' | 'crypto'>,
   vouch: SignCa,
   now: number,
 ): Promise<VouchedAuthority> {
   const name = `Quorate ${environment} ${kind} authority`;
-  const request = await requestOf(name, { keys, crypto });
+  const request = await requestOf(name, signer);
   const refuse = (reason: string, cause?: unknown) => refused(environment, reason, cause);
   const { certificates, roots } = await vouch(request).catch((error: unknown) => {
     throw error instanceof QuorateError ? error : refuse(reasonOf(error), error);
@@ -74,8 +74,7 @@ export async function vouched(
     throw refuse(`${which} expires on ${not_after}, sooner than a certificate of a node would`);
   }
   const accepted = { certificate: pem(certificate), chain: above.map(pem).join(''), anchor: pem(anchor) };
-  const rejection =
-    invalidAt(path, Math.max(now, Date.now())) ?? (await trialRejection(accepted, { keys, crypto }, now));
+  const rejection = invalidAt(path, Math.max(now, Date.now())) ?? (await trialRejection(accepted, signer, now));
   if (rejection) throw refuse(`clients would reject the certificates of nodes: ${rejection}`);
   return accepted;
 }
@@ -150,10 +149,7 @@ export async function roomBelow(path: readonly string[]): Promise<number> {
   return Math.min(...rooms);
 }
 
-async function requestOf(
-  name: string,
-  { keys, crypto }: { keys: SigningAuthority['keys']; crypto: webcrypto.Crypto | undefined },
-): Promise<string> {
+async function requestOf(name: string, { keys, crypto }: Pick<SigningAuthority, 'keys' | 'crypto'>): Promise<string> {
   const x509 = await loadX509();
   const request = await x509.Pkcs10CertificateRequestGenerator.create(
     {
