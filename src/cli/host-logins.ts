@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { hasTerminal } from '../lib/index.js';
-import { type Host, host } from '../schema/index.js';
+import { type Host, type HostsSite, host } from '../schema/index.js';
 import type { SynthesisedStack } from '../terraform/synthesis.js';
 
 const withHosts = z.object({
@@ -27,9 +27,10 @@ export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd:
   await HostShell.logInFirst(hosts, project);
   const name = withMachines.safeParse(configuration).data?.resource.quorate_hosted_machine.machines.environment;
   if (name === undefined) return;
+  const site: HostsSite = { type: 'hosts', services: true };
   // This logs in to the hosts that have a node, which the stack may no longer list. The plan reports a broken store.
   await openEnvironment(project, name)
-    .clientAt({ type: 'hosts', services: true })
+    .clientAt(site)
     .catch(() => undefined);
 }
 

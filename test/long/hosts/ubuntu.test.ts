@@ -63,7 +63,6 @@ describe.runIf(HAS_RIG)('Ubuntu 26.04 and Debian 12, with a sudo password and ne
     const init = `quorate init --hosts ${team.servers.map(({ address }) => address)} --yes --no-install`;
     await type(`exec ${init}`, ['\x03'], 130);
     expect(await type(init, ['wrong', PASSWORD])).toContain('did not accept that password');
-    team.edit('deletionProtection: true', 'deletionProtection: false');
     expect((await type('quorate doctor prod | cat')).match(/^ok +host .* can run a node/gm)).toHaveLength(3);
   });
 
@@ -75,9 +74,9 @@ describe.runIf(HAS_RIG)('Ubuntu 26.04 and Debian 12, with a sudo password and ne
     }, 1_000);
     await type('quorate deploy prod --auto-approve').finally(() => clearInterval(watch));
     // With TF_LOG, Terraform starts the provider itself.
-    expect(await type('TF_LOG=debug TF_LOG_PATH=$PWD/log quorate deploy prod --auto-approve --json')).toContain(
-      '"nothing"',
-    );
+    const again = await type('TF_LOG=debug TF_LOG_PATH=$PWD/log quorate deploy prod --auto-approve');
+    expect(again).toContain('nothing to do');
+    expect(again).not.toContain('QRT-HOST-SUDO');
     expect([...leaks]).toEqual([]);
     expect(controls.size).toBeGreaterThan(0);
     const planted = join(team.lab.home, 'planted');
@@ -94,13 +93,15 @@ describe.runIf(HAS_RIG)('Ubuntu 26.04 and Debian 12, with a sudo password and ne
     expect(await type(line, ['mine', PASSWORD])).toMatch(/^is s\.\S+$/m);
   });
 
-  test('in CI, commands say what is needed', async () => {
+  test('in CI, commands say what is needed, and the same deploy then succeeds on a terminal', async () => {
     const needed = /needs a password.*NOPASSWD/s;
     expect(await type('CI=true quorate status prod || true', [])).toMatch(needed);
+    team.edit('deletionProtection: true', 'deletionProtection: false');
     expect(await team.quorate('deploy', '--auto-approve')).toMatchObject({
       exitCode: 1,
       text: expect.stringMatching(needed),
     });
+    await type('quorate deploy prod --auto-approve');
   });
 
   test('needrestart leaves a node alone after a library update, and would restart it otherwise', async () => {
