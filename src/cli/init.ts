@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Command, Option } from 'commander';
 import { refreshReleaseData } from '../engine/index.js';
-import { type CommandIO, processIO } from '../lib/index.js';
-import { NEWEST_TESTED, supportedMinorOf } from '../schema/index.js';
+import { type CommandIO, privateCaFix, processIO } from '../lib/index.js';
+import { NEWEST_TESTED, shippedReleaseData, supportedMinorOf, supportGap } from '../schema/index.js';
 import { ask } from './confirm.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { configurationLines, IGNORED, mainLines, type ProjectStyle, prodLines, projectFiles } from './init/files.js';
@@ -150,8 +150,10 @@ function programOf(cwd: string): string {
 async function startingVersion({ env, note }: Pick<CommandIO, 'env' | 'note'>, stack: string): Promise<string> {
   const tested = NEWEST_TESTED.openbao;
   const fallBack = (why: string) => {
+    const gap = supportGap({ name: 'openbao', version: tested }, shippedReleaseData());
     note(
       `The stacks start on OpenBao ${tested}, which may be missing security fixes: ${why}\n` +
+        (gap ? `${gap.reason}; ${gap.take} is available. ` : '') +
         `To get the newest safe release later, run \`npx quorate upgrade ${stack}\`.`,
     );
     return tested;
@@ -161,8 +163,8 @@ async function startingVersion({ env, note }: Pick<CommandIO, 'env' | 'note'>, s
   const signal = AbortSignal.timeout(PATIENCE_MS);
   const { data, failures } = await refreshReleaseData(['openbao'], Date.now(), { env, signal });
   const failure = failures.get('openbao');
-  if (failure)
-    return fallBack(signal.aborted ? `the vendor did not answer in ${PATIENCE_MS / 1000} s` : failure.message);
+  if (failure && signal.aborted) return fallBack(`the vendor did not answer in ${PATIENCE_MS / 1000} s`);
+  if (failure) return fallBack([failure.message, privateCaFix(failure)].filter(Boolean).join('\n'));
   const { newest } = supportedMinorOf(tested, data.openbao) ?? data.openbao.supported[0];
   note(`The stacks start on OpenBao ${newest}, the newest safe patch release.`);
   return newest;

@@ -22,7 +22,14 @@ export function proxyAgent(env: Variables = process.env): Agent | undefined {
 export function proxyFor(host: string, env: Variables = process.env): URL | undefined {
   const proxy = env['https_proxy'] || env['HTTPS_PROXY'];
   if (!proxy || bypassesProxy(host, env['no_proxy'] ?? env['NO_PROXY'] ?? '')) return undefined;
-  return new URL(proxy.includes('://') ? proxy : `http://${proxy}`);
+  return proxyUrl('HTTPS_PROXY', proxy);
+}
+
+/** Like curl, assumes HTTP without a scheme. @throws Error that omits the value, which may contain a password */
+export function proxyUrl(variable: string, value: string): URL {
+  const url = value.includes('://') ? value : `http://${value.trim()}`;
+  if (URL.canParse(url)) return new URL(url);
+  throw new Error(`${variable} is not a valid proxy: expected http://HOST:PORT, with any login percent-encoded`);
 }
 
 /** Opens a TCP connection through a proxy. */

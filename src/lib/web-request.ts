@@ -70,11 +70,11 @@ export async function webRequest(request: WebRequest): Promise<IncomingMessage> 
   const url = new URL(request.url);
   const signal = deadlineMs === undefined ? undefined : AbortSignal.timeout(deadlineMs);
   for (let attempt = 1; ; attempt++) {
-    let pauseMs = FIRST_PAUSE_MS * 2 ** (attempt - 1) * (1 + Math.random() / 2);
+    let retryAfter: string | undefined;
     try {
       const answer = await send(url, request, signal);
       if ((answer.statusCode ?? 0) < 300) return answer;
-      pauseMs = Number(answer.headers['retry-after']) * 1_000 || pauseMs;
+      retryAfter = answer.headers['retry-after'];
       throw await refusalIn(answer, `${method} ${url.host}${url.pathname}`);
     } catch (error) {
       if (signal?.aborted) throw new Error(`${url.host} gave no answer within ${deadlineMs} ms`, { cause: error });
@@ -82,8 +82,14 @@ export async function webRequest(request: WebRequest): Promise<IncomingMessage> 
       const mayPass = !(error instanceof WebRefusal) || PASSING.includes(error.status);
       if (attempt >= (isThrottled ? THROTTLED_ATTEMPTS : mayPass ? attempts : 0)) throw error;
     }
-    await sleep(Math.min(pauseMs, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => undefined);
+    await sleep(backOffMs(attempt, retryAfter), undefined, { signal }).catch(() => undefined);
   }
+}
+
+/** The pause after a failed attempt (the first is 1): the seconds in `Retry-After`, or else exponential with jitter. */
+export function backOffMs(attempt: number, retryAfter: string | undefined): number {
+  const exponential = FIRST_PAUSE_MS * 2 ** (attempt - 1) * (1 + Math.random() / 2);
+  return Math.min(Number(retryAfter) * 1_000 || exponential, LONGEST_PAUSE_MS);
 }
 
 /** Sends `content` as JSON, and returns the JSON of the answer. */

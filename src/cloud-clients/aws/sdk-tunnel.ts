@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { SignatureV4 } from '@smithy/signature-v4';
 import { EnvHttpProxyAgent, WebSocket } from 'undici';
-import { proxyAgent } from '../../lib/index.js';
+import { proxyAgent, proxyOptions } from '../../lib/index.js';
 import { awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { ConnectEndpoint } from './tunnel.js';
@@ -52,7 +52,10 @@ export async function tunnelAddress(
 
 /** A WebSocket as a stream of bytes. @throws Error when it does not open within 15 seconds */
 export async function webSocketStream(address: URL): Promise<Duplex> {
-  const socket = new WebSocket(address, proxyAgent() ? { dispatcher: new EnvHttpProxyAgent() } : undefined);
+  const socket = new WebSocket(
+    address,
+    proxyAgent() ? { dispatcher: new EnvHttpProxyAgent(proxyOptions()) } : undefined,
+  );
   socket.binaryType = 'arraybuffer';
   const stream = new Duplex({
     read: () => undefined,

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { sha256Of } from '../../lib/index.js';
+import { privateCaFix, sha256Of } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { engineCacheDir } from './cache/cache-dir.js';
 import { flush } from './cache/publish.js';
@@ -26,6 +26,7 @@ export interface OpenTofuRelease {
 export const OPENTOFU: OpenTofuRelease = {
   version: '1.11.5',
   archives: {
+    darwin_arm64: 'ce81702643dcdea497259b4de4639d9ee73746560683b9d2b778aae8f7d62827',
     linux_amd64: '901121681e751574d739de5208cad059eddf9bd739b575745cf9e3c961b28a13',
     linux_arm64: '1b79f8fe3cbf7ac0540507bb6bd0ecab1675c78393bbf492867eaabb79840eec',
   },
@@ -65,7 +66,7 @@ export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU)
   }
 }
 
-/** @throws QuorateError `QRT-TERRAFORM` where no download could be verified, which is on macOS */
+/** @throws QuorateError `QRT-TERRAFORM` where no download could be verified, which is on Intel Macs */
 export function assertOpenTofuPinned({ archives, conda }: OpenTofuRelease = OPENTOFU): void {
   if (enginePlatform() in { ...archives, ...conda }) return;
   throw new QuorateError(
@@ -100,6 +101,7 @@ const SOURCES = [
 
 const fromAnySource: Source = async (release, target, options) => {
   const reasons: string[] = [];
+  let fix: string | undefined;
   for (const [source, attempt] of SOURCES) {
     options.onProgress?.({ type: 'trying', source });
     try {
@@ -107,12 +109,14 @@ const fromAnySource: Source = async (release, target, options) => {
     } catch (error) {
       if (!(error instanceof SourceUnavailable)) throw error;
       reasons.push(`${source}: ${error.message}`);
+      fix ??= privateCaFix(error);
     }
   }
   throw new QuorateError(
     'QRT-TERRAFORM',
     `OpenTofu ${release.version} cannot be downloaded.\n${reasons.join('\n')}`,
-    'Check the network, HTTPS_PROXY and QUORATE_ENGINE_MIRROR, or install OpenTofu (https://opentofu.org/docs/intro/install).',
+    fix ??
+      'Check the network, HTTPS_PROXY and QUORATE_ENGINE_MIRROR, or install OpenTofu (https://opentofu.org/docs/intro/install).',
   );
 };
 

@@ -2,6 +2,7 @@
 
 import semver from 'semver';
 import * as z from 'zod';
+import { privateCaFix } from '../../lib/index.js';
 import { type EngineName, FINAL_VERSION, QuorateError, reasonOf } from '../../schema/index.js';
 import { asQuorateError, isNotFound } from './failures.js';
 import type { AcquireOptions } from './options.js';
@@ -123,7 +124,8 @@ async function reading<T>(url: string, { env = process.env, signal }: Options, r
       reasonOf(cause),
       / answered (403|429)$/.test(reasonOf(cause))
         ? 'The site may limit requests; GitHub allows an address 60 an hour. Try again later, or set QUORATE_ENGINE_MIRROR.'
-        : 'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that holds this file.',
+        : (privateCaFix(cause) ??
+            'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that holds this file.'),
       { cause },
     );
   } finally {

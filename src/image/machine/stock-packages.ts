@@ -2,7 +2,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { SshSession } from '../../channel/index.js';
 import { openHttp } from '../../engine/index.js';
-import { sha256Of } from '../../lib/index.js';
+import { privateCaFix, sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { BASE_PACKAGES } from './base.js';
 import { putOn, type Runner, runOn } from './remote.js';
@@ -67,7 +67,8 @@ export async function installPackages(
     throw new QuorateError(
       'QRT-BAKE-PACKAGES',
       `the builder's AMI lacks packages that a machine needs, and they could not be installed: ${reasonOf(error)}`,
-      'This host fetches them from deb.debian.org, or from the mirror that QUORATE_DEBIAN_MIRROR specifies: check that it reaches one. For other packages, specify a subnet that reaches a mirror: Platform.aws({ builder: { subnetId, securityGroupId } }).',
+      privateCaFix(error) ??
+        'This host fetches them from deb.debian.org, or from the mirror that QUORATE_DEBIAN_MIRROR specifies: check that it reaches one. For other packages, specify a subnet that reaches a mirror: Platform.aws({ builder: { subnetId, securityGroupId } }).',
       { cause: error },
     );
   }
@@ -145,5 +146,6 @@ async function carried(path: string, sha256: string, cache: string, signal: Abor
   } finally {
     await http.close();
   }
-  throw last;
+  const fix = 'Check the network and HTTPS_PROXY, or set QUORATE_DEBIAN_MIRROR to a mirror that this host reaches.';
+  throw new QuorateError('QRT-BAKE-PACKAGES', reasonOf(last), privateCaFix(last) ?? fix, { cause: last });
 }

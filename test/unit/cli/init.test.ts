@@ -13,7 +13,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { initCommand } from '../../../src/cli/init.js';
-import { NEWEST_TESTED } from '../../../src/schema/index.js';
+import { NEWEST_TESTED, shippedReleaseData, supportGap } from '../../../src/schema/index.js';
 import { call } from '../../support/cli/called.js';
 import { NOBODY } from '../../support/engine/acquire/workspace.js';
 
@@ -34,6 +34,8 @@ test('without the vendor the stacks start on the tested release, and the reason 
   const { exitCode, stderr } = await call(initCommand, dir, ['--yes', '--no-install'], env);
   expect(exitCode, stderr).toBe(0);
   expect(stderr).toMatch(/may be missing security fixes: .*index\.json cannot be reached.*\n.*quorate upgrade lab/);
+  const gap = supportGap({ name: 'openbao', version: NEWEST_TESTED.openbao }, shippedReleaseData());
+  expect(stderr).toContain(gap ? `${gap.reason}; ${gap.take} is available` : '\nTo get');
   expect(read('stacks/lab.ts')).toContain(`Engine.openbao('${NEWEST_TESTED.openbao}')`);
 });
 

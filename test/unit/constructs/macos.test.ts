@@ -1,10 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TerraformStack, Testing } from 'cdktf';
-import { afterEach, expect, test, vi } from 'vitest';
-import { acquireOpenTofu } from '../../../src/engine/index.js';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { acquireOpenTofu, OPENTOFU } from '../../../src/engine/index.js';
 import { assertBuiltFor } from '../../../src/image/index.js';
 import { Custody, Engine, HaCluster, type HaClusterProps, Platform, Seal } from '../../../src/index.js';
+import { ReleaseSite } from '../../support/engine/acquire/release-site.js';
 import { temporaryDir } from '../../support/lib/helpers.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -46,8 +47,13 @@ test("a Mac's own binary is rejected for servers", async () => {
   await expect(assertBuiltFor(file, 'arm64')).rejects.toThrow('received one for macOS');
 });
 
-test('OpenTofu is not downloaded on a Mac, because no checksum is known', async () => {
-  const env = { XDG_CACHE_HOME: await temporaryDir(), QUORATE_ENGINE_MIRROR: 'http://127.0.0.1:9' };
+test('OpenTofu is downloaded and verified on Apple silicon; for Intel Macs no checksum is known', async () => {
+  const site = await ReleaseSite.start('127.0.0.1');
+  onTestFinished(() => site.stop());
+  site.files.set(`/opentofu/v${OPENTOFU.version}/tofu_${OPENTOFU.version}_darwin_arm64.zip`, Buffer.from('another'));
+  const env = { XDG_CACHE_HOME: await temporaryDir(), QUORATE_ENGINE_MIRROR: site.url };
   onAppleSilicon();
+  await expect(acquireOpenTofu({ env })).rejects.toThrow(/darwin_arm64.zip: expected sha256 [0-9a-f]{64}/);
+  vi.spyOn(process, 'arch', 'get').mockReturnValue('x64');
   await expect(acquireOpenTofu({ env })).rejects.toMatchObject({ fix: expect.stringContaining('brew install') });
 });

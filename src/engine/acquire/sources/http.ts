@@ -1,4 +1,5 @@
 import type { Dispatcher } from 'undici';
+import { privateCaFix, proxyOptions } from '../../../lib/index.js';
 import { SourceUnavailable } from '../failures.js';
 
 /** Release sites may redirect. The file is verified, wherever it comes from. */
@@ -13,36 +14,27 @@ const HEADERS = { 'user-agent': 'quorate' };
 export async function openHttp(env: NodeJS.ProcessEnv): Promise<Http> {
   // Loaded on demand, because every deploy takes engines from the cache and does not need it.
   const { EnvHttpProxyAgent, interceptors } = await import('undici');
-  const httpProxy = env['http_proxy'] ?? env['HTTP_PROXY'];
-  const httpsProxy = env['https_proxy'] ?? env['HTTPS_PROXY'];
-  const noProxy = env['no_proxy'] ?? env['NO_PROXY'];
-  const agent = new EnvHttpProxyAgent({
-    ...(httpProxy === undefined ? {} : { httpProxy }),
-    ...(httpsProxy === undefined ? {} : { httpsProxy }),
-    ...(noProxy === undefined ? {} : { noProxy }),
-    connect: { timeout: 10_000 },
-    headersTimeout: SILENCE_MS,
-    bodyTimeout: SILENCE_MS,
-  });
-  return new Http(agent, agent.compose(interceptors.redirect({ maxRedirections: MAX_REDIRECTIONS })));
+  const timeouts = { connect: { timeout: 10_000 }, headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS };
+  const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTIONS });
+  return new Http(() => new EnvHttpProxyAgent({ ...proxyOptions(env), ...timeouts }), redirect);
 }
 
 export class Http {
+  #agent: Dispatcher | undefined;
+
+  /** @param newAgent called by the first request, so that an invalid proxy fails like an unreachable one */
   constructor(
-    private readonly agent: Dispatcher,
-    private readonly dispatcher: Dispatcher,
+    private readonly newAgent: () => Dispatcher,
+    private readonly redirect: Dispatcher.DispatcherComposeInterceptor,
   ) {}
 
   /** @throws SourceUnavailable when the site cannot be reached or has no such file. */
   async get(url: string, signal: AbortSignal | undefined): Promise<Dispatcher.ResponseData> {
     if (!URL.canParse(url)) throw unreachable(url, new Error('it is not a URL'));
-    const { origin, pathname, search } = new URL(url);
-    const response = await this.dispatcher
-      .request({ origin, path: pathname + search, method: 'GET', headers: HEADERS, ...(signal ? { signal } : {}) })
-      .catch((error: unknown) => {
-        signal?.throwIfAborted();
-        throw unreachable(url, error);
-      });
+    const response = await this.#request(new URL(url), signal).catch((error: unknown) => {
+      signal?.throwIfAborted();
+      throw unreachable(url, error);
+    });
     if (response.statusCode === 200) return response;
     await response.body.dump();
     const answer = `${url} answered ${response.statusCode}`;
@@ -79,7 +71,14 @@ export class Http {
   }
 
   async close(): Promise<void> {
-    await this.agent.destroy();
+    await this.#agent?.destroy();
+  }
+
+  async #request({ origin, pathname, search }: URL, signal: AbortSignal | undefined): Promise<Dispatcher.ResponseData> {
+    this.#agent ??= this.newAgent();
+    return await this.#agent
+      .compose(this.redirect)
+      .request({ origin, path: pathname + search, method: 'GET', headers: HEADERS, ...(signal ? { signal } : {}) });
   }
 }
 
@@ -93,7 +92,8 @@ export function unreachable(url: string, error: unknown): SourceUnavailable {
   return new SourceUnavailable(
     'QRT-ENGINE-OFFLINE',
     `${url} cannot be reached: ${causeOf(error)}`,
-    'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that this machine reaches.',
+    privateCaFix(error) ??
+      'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that this machine reaches.',
     { cause: error },
   );
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Dispatcher } from 'undici';
+import { privateCaFix, proxyOptions } from '../../../lib/index.js';
 import { QuorateError, reasonOf } from '../../../schema/index.js';
 import { field } from '../../value/json.js';
 import type { GitHubContext } from './context.js';
@@ -88,7 +89,7 @@ export class GitHubClient {
   async #once(method: string, path: string, body: unknown): Promise<Response> {
     // Imported only here, because only posting needs undici. Its agent honours HTTPS_PROXY.
     const { EnvHttpProxyAgent, fetch } = await import('undici');
-    this.#agent ??= new EnvHttpProxyAgent();
+    this.#agent ??= new EnvHttpProxyAgent(proxyOptions());
     const { apiUrl, token } = this.#context;
     const answer = await fetch(`${apiUrl}${path}`, {
       method,
@@ -143,7 +144,8 @@ function unreachable(name: string, url: string, error: unknown): QuorateError {
   return new QuorateError(
     'QRT-REVIEW-GITHUB',
     `cannot reach ${name} at ${url}: ${reasonOf(error)}`,
-    'Check GITHUB_API_URL (on GitLab CI_API_V4_URL) and the network of the runner, then run the job again.',
+    privateCaFix(error) ??
+      'Check GITHUB_API_URL (on GitLab CI_API_V4_URL) and the network of the runner, then run the job again.',
     { cause: error },
   );
 }
