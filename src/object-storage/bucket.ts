@@ -31,8 +31,11 @@ export interface UploadedFile {
   readonly largestRequest?: number | undefined;
 }
 
-/** Why the storage refused a request. `busy`: somebody else is writing the same object right now. */
-export type Refusal = 'no-object' | 'condition' | 'busy' | 'denied' | 'unsupported';
+/**
+ * Why the storage refused a request. `busy`: somebody else is writing the same object right now. `encryption`: if it was
+ * a write, probably because it asked for server-side encryption.
+ */
+export type Refusal = 'no-object' | 'condition' | 'busy' | 'denied' | 'unsupported' | 'encryption';
 
 /**
  * Object storage with conditional writes: all that stores, snapshots and audit logs need of it. Calls throw the errors

@@ -1,5 +1,13 @@
 import { buffer } from 'node:stream/consumers';
-import { type Bucket, type Credentials, openBucket } from '../object-storage/index.js';
+import { privateCaFix } from '../lib/index.js';
+import {
+  type Bucket,
+  type Credentials,
+  isThrottled,
+  mayHaveBeenApplied,
+  openBucket,
+  withBackOff,
+} from '../object-storage/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import {
   assertStoreKey,
@@ -15,7 +23,8 @@ import { directoryAt, isOnServer, type StoreLocation } from './location.js';
 import { isStoreKey, STORE_ROOTS } from './store-keys.js';
 
 /**
- * A put is sent only once: if its reply was lost, a second one would find the value of the first and report a conflict.
+ * A put is repeated only when it was throttled: after a lost reply, a second one would find the value of the first and
+ * report a conflict.
  */
 const ATTEMPTS = 1;
 /** Reads, and calls whose result is the same however often they run, are repeated once. */
@@ -54,14 +63,23 @@ export class BucketStore implements EnvironmentStore {
 
   async put(key: string, body: Uint8Array, condition?: PutCondition): Promise<string> {
     const object = this.at(key);
+    let uncertain: unknown;
+    const write = () =>
+      this.bucket.put(object, body, condition).catch((error: unknown) => {
+        if (mayHaveBeenApplied(error)) uncertain = error;
+        throw error;
+      });
     try {
-      return tagOf(await this.bucket.put(object, body, condition));
+      return tagOf(await withBackOff(this.location, write));
     } catch (error) {
       // `no-object`: it was deleted since it was read.
-      if (condition && ['condition', 'busy', 'no-object'].includes(this.bucket.refusalOf(error) ?? '')) {
-        throw new StoreConflict(this.location, key, condition);
-      }
-      throw this.failed('write', key, error);
+      const isConflict = condition && ['condition', 'busy', 'no-object'].includes(this.bucket.refusalOf(error) ?? '');
+      if (!isConflict) throw this.failed('write', key, error);
+      if (uncertain === undefined) throw new StoreConflict(this.location, key, condition);
+      // The conflict may be with our own earlier attempt, and after a conflict callers apply their change again.
+      const current = await this.get(key);
+      if (current && Buffer.compare(current.body, body) === 0) return current.etag;
+      throw this.failed('write', key, uncertain);
     }
   }
 
@@ -89,7 +107,7 @@ export class BucketStore implements EnvironmentStore {
     // Other keys may begin with the same text as this one.
     const isMeant = (key: string) => (isPrefix ? isStoreKey(key) : key === keyOrPrefix);
     try {
-      await this.bucket.deleteVersions(`${this.root}${keyOrPrefix}`, ({ key }) => isMeant(key.slice(this.root.length)));
+      await this.deleteVersions(`${this.root}${keyOrPrefix}`, ({ key }) => isMeant(key.slice(this.root.length)));
     } catch (error) {
       if (hasVersions || !this.hidesVersions(error)) throw versionsLeft(`${this.location}${keyOrPrefix}`, error);
     }
@@ -98,7 +116,7 @@ export class BucketStore implements EnvironmentStore {
   async forgetEarlier(key: string): Promise<void> {
     const object = this.at(key);
     try {
-      await this.bucket.deleteVersions(object, (version) => version.key === object && version.isEarlier);
+      await this.deleteVersions(object, (version) => version.key === object && version.isEarlier);
     } catch (error) {
       if (this.hidesVersions(error)) {
         const { isVersioned } = await this.again('read', key, () => this.bucket.head(object));
@@ -115,6 +133,10 @@ export class BucketStore implements EnvironmentStore {
     return keys.map((key) => key.slice(root.length));
   }
 
+  private async deleteVersions(...which: Parameters<Bucket['deleteVersions']>): Promise<void> {
+    await withBackOff(this.location, () => this.bucket.deleteVersions(...which));
+  }
+
   private async repeatably<T>(action: string, key: string, work: (object: string) => Promise<T>): Promise<T> {
     const object = this.at(key);
     return await this.again(action, key, () => work(object));
@@ -123,9 +145,9 @@ export class BucketStore implements EnvironmentStore {
   private async again<T>(action: string, key: string, work: () => Promise<T>): Promise<T> {
     for (let left = REPEATS; ; left -= 1) {
       try {
-        return await work();
+        return await withBackOff(this.location, work);
       } catch (error) {
-        if (left === 0) throw this.failed(action, key, error);
+        if (left === 0 || isThrottled(error)) throw this.failed(action, key, error);
       }
     }
   }
@@ -142,12 +164,18 @@ export class BucketStore implements EnvironmentStore {
 
   private failed(action: string, key: string, error: unknown): QuorateError {
     const message = `cannot ${action} ${this.location}${key}: ${reasonOf(error)}`;
-    return new QuorateError('QRT-STORE', message, this.fixOf(error), { cause: error });
+    return new QuorateError('QRT-STORE', message, privateCaFix(error) ?? this.fixOf(action, error), { cause: error });
   }
 
-  private fixOf(error: unknown): string {
+  private fixOf(action: string, error: unknown): string {
     if (error instanceof QuorateError && error.code === 'QRT-STORE') return error.fix;
-    if (this.bucket.refusalOf(error) === 'unsupported') {
+    if (isThrottled(error))
+      return 'The storage is unavailable or limits the request rate. Run the command again later.';
+    const refusal = this.bucket.refusalOf(error);
+    if (refusal === 'encryption' && action === 'write') {
+      return 'The storage probably cannot encrypt objects. Give `quorate store move` the option --no-server-side-encryption.';
+    }
+    if (refusal === 'unsupported') {
       return 'The storage has to support conditional writes. If it cannot encrypt objects, give `quorate store move` the option --no-server-side-encryption.';
     }
     return 'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.';

@@ -32,6 +32,6 @@ function unsupported({ location }: EnvironmentStore, reason: string): QuorateErr
   return new QuorateError(
     'QRT-STORE-CONDITIONS',
     `${location} cannot hold a lock: ${reason}`,
-    'Nothing was moved. Use storage with conditional writes, or a directory on a server: --ssh HOST:/PATH.',
+    'Nothing was moved. Use storage with conditional writes (on Ceph, a bucket that never had versioning), or a directory on a server: --ssh HOST:/PATH.',
   );
 }

@@ -44,6 +44,9 @@ export interface LockOptions {
 
 const RETRY = 250;
 
+/** After so many conflicts over an unchanged lease, the storage is at fault, not a rival. */
+const MOST_CONFLICTS = 20;
+
 /** How often a holder looks at its lease while that lasts. */
 const BEATS = 6;
 
@@ -94,13 +97,15 @@ export class OperationLock {
   /**
    * Takes the lock, if need be from a holder that is dead or has not renewed in time.
    *
-   * @throws QuorateError `QRT-LOCKED` naming the holder, when it is held and stays so for `wait`.
+   * @throws QuorateError `QRT-LOCKED` naming the holder, when it is held and stays so for `wait`;
+   * `QRT-STORE-CONDITIONS` when the storage rejects valid conditions.
    */
   static async acquire(store: EnvironmentStore, options: LockOptions): Promise<OperationLock> {
     const { operation, ttl = 30_000, wait = 0, signal, clock = Date.now, progress } = options;
     const deadline = performance.now() + wait;
     const watch = new LeaseWatch();
     let reported = false;
+    const conflicts: (string | undefined)[] = [];
     for (;;) {
       const present = await readLease(store);
       const state = await watch.judge(present);
@@ -110,6 +115,9 @@ export class OperationLock {
         const begun = performance.now();
         const lease = await replaceLease(store, present, record);
         if (lease) return new OperationLock(store, lease, holder, clock, begun);
+        conflicts.push(present?.etag);
+        if (conflicts.filter((etag) => etag === present?.etag).length === MOST_CONFLICTS)
+          throw conditionsError(store.location);
       } else if (present?.record.holder) {
         const { record } = present;
         const isWatched = !watch.renewed && looksAbandoned(record, clock());
@@ -303,5 +311,13 @@ function runOutError(location: string, ttl: number, reason: string): QuorateErro
     'QRT-LOCK-LOST',
     `the lock of ${location} could not be renewed for ${ttl / 1000} s, so that others may have taken it over: ${reason}`,
     'Nothing more was changed after that. When the store can be reached again, run the command again: it continues where it stopped.',
+  );
+}
+
+function conditionsError(location: string): QuorateError {
+  return new QuorateError(
+    'QRT-STORE-CONDITIONS',
+    `${location} cannot hold a lock: it keeps rejecting a conditional write, although the lock is unchanged`,
+    'Ceph does that once versioning is enabled. Copy the objects to a bucket without versioning, and put its name into cdktf.json.',
   );
 }

@@ -11,6 +11,7 @@ import { HAS_SLAPD } from '../support/labs/directory.js';
 import { NEWEST } from '../support/labs/newest.js';
 import { hasPython } from '../support/labs/python.js';
 import { PROMETHEUS, PROMTOOL } from '../support/monitoring/prometheus.js';
+import { HAS_APT } from '../support/object-storage/ceph.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
 import { CONSUL } from '../support/rehearse/laptop.js';
 import { browserPath } from '../support/review/browser.js';
@@ -50,6 +51,7 @@ const LONG = [
   [HAS_VAULT_PROVIDER, 'the provider vault', 'install micromamba'],
   [HAS_POSTGRES, 'database credentials', 'apt-get install postgresql'],
   [CONSUL !== undefined, 'Consul storage', BY_SET_UP],
+  [HAS_APT, 'Ceph', 'use Debian 12'],
   [HAS_SLAPD, 'LDAP', 'apt-get install slapd'],
 ] as const;
 

@@ -24,10 +24,14 @@ const REFUSALS: Readonly<Record<number, Refusal>> = {
   501: 'unsupported',
 };
 
+/** What Ceph and Scality answer, with status 400, to encryption that they are not set up for. */
+const NO_ENCRYPTION = /^(InvalidArgument|InvalidRequest|NotImplemented)\b|encrypt/i;
+
 /** A bucket of S3, or of a server with the same API. The SDK is loaded by the first call. */
 export class S3Bucket implements Bucket {
   readonly url: string;
   #client: Promise<S3Client> | undefined;
+  #needsUnquotedEtags = false;
 
   constructor(
     private readonly config: S3Config,
@@ -50,7 +54,39 @@ export class S3Bucket implements Bucket {
     return { size: ContentLength, isVersioned: VersionId !== undefined };
   }
 
+  /**
+   * Ceph and DigitalOcean Spaces reject the standard, quoted form of `If-Match`. The quotes are dropped only after the
+   * current ETag was rejected, because another server might ignore such a condition.
+   */
   async put(key: string, body: Uint8Array, condition?: Condition): Promise<string | undefined> {
+    if (condition === undefined || 'absent' in condition) return await this.#put(key, body, condition);
+    if (!this.#needsUnquotedEtags) {
+      try {
+        return await this.#put(key, body, condition);
+      } catch (error) {
+        if (this.refusalOf(error) !== 'condition' || (await this.#etagOf(key)) !== condition.etag) throw error;
+        this.#needsUnquotedEtags = true;
+      }
+    }
+    const write = () => this.#put(key, body, { etag: condition.etag.replaceAll('"', '') });
+    return await write().catch((error: unknown) => {
+      // Ceph 16 answers so to the loser of two simultaneous writes. The second attempt gets the proper 412.
+      if (statusOf(error) === 500 && error instanceof Error && error.name === 'UnknownError') return write();
+      throw error;
+    });
+  }
+
+  async #etagOf(key: string): Promise<string | undefined> {
+    const { HeadObjectCommand } = await import('@aws-sdk/client-s3');
+    try {
+      return (await (await this.#open()).send(new HeadObjectCommand(this.#at(key)))).ETag;
+    } catch (error) {
+      if (statusOf(error) === 404) return undefined;
+      throw error;
+    }
+  }
+
+  async #put(key: string, body: Uint8Array, condition?: Condition): Promise<string | undefined> {
     const { PutObjectCommand } = await import('@aws-sdk/client-s3');
     const put = new PutObjectCommand({ ...this.#written(key, condition), Body: body, ContentLength: body.length });
     return (await (await this.#open()).send(put)).ETag;
@@ -108,6 +144,8 @@ export class S3Bucket implements Bucket {
 
   refusalOf(error: unknown): Refusal | undefined {
     const status = statusOf(error) ?? 0;
+    const isOptional = encryptionOf(this.config).ServerSideEncryption === 'AES256';
+    if (status === 400 && isOptional && NO_ENCRYPTION.test(String(error))) return 'encryption';
     // A missing bucket has the same status, and must never look like an empty one.
     return status === 404 && error instanceof Error && error.name === 'NoSuchKey' ? 'no-object' : REFUSALS[status];
   }

@@ -32,7 +32,7 @@ export async function openS3(
   const { fromIni } = await import('@aws-sdk/credential-provider-ini');
   const httpsAgent = proxyAgent() ?? (ca === undefined ? undefined : new Agent({ keepAlive: true }));
   if (httpsAgent && ca !== undefined) httpsAgent.options.ca = ca;
-  return new S3Client({
+  const client = new S3Client({
     region,
     // Servers other than Amazon's rarely have a host name for every bucket.
     ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
@@ -48,6 +48,17 @@ export async function openS3(
     // Errors are thrown; if they were logged as well, users would see them twice.
     logger: { trace: silent, debug: silent, info: silent, warn: silent, error: silent },
   });
+  client.middlewareStack.add((next) => (request) => next(request).catch(throwWithReason), { step: 'initialize' });
+  return client;
+}
+
+/** Ceph's errors have no message, and the SDK cannot parse those of a gateway. */
+function throwWithReason(error: unknown): never {
+  const status = statusOf(error) ?? 0;
+  if (error instanceof Error && status >= 400 && /^(Unknown(Error)?)?$|Deserialization error/.test(error.message)) {
+    error.message = `${status} ${error.name}`;
+  }
+  throw error;
 }
 
 /** The HTTP status of the storage's answer; undefined when it did not answer. */

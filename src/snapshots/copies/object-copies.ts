@@ -110,9 +110,13 @@ export class ObjectCopies implements SnapshotCopies {
     try {
       return await work();
     } catch (error) {
+      // In the message, because `status` shows only that of an agent's failure.
+      const isRejected =
+        what.startsWith('write') && ['encryption', 'unsupported'].includes(this.bucket.refusalOf(error) ?? '');
+      const hint = isRejected ? ' (if the storage cannot encrypt objects, set `serverSideEncryption: false`)' : '';
       throw new QuorateError(
         'QRT-SNAPSHOT-STORAGE',
-        `${this.location}: could not ${what}: ${reasonOf(error)}`,
+        `${this.location}: could not ${what}: ${reasonOf(error)}${hint}`,
         'Check that the storage can be reached, has free space, and that the credentials may list, read, write and delete there. Snapshots stay on the machine meanwhile.',
         { cause: error },
       );

@@ -77,7 +77,9 @@ export class VersionedBucket {
     if (this.keepsVersions && (query.has('versions') || query.has('versionId'))) {
       response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
     } else if (request.method === 'HEAD') {
-      response.writeHead(present?.body ? 200 : 404, { 'x-amz-version-id': present?.id ?? '' }).end();
+      response
+        .writeHead(present?.body ? 200 : 404, { etag: `"${present?.id}"`, 'x-amz-version-id': present?.id ?? '' })
+        .end();
     } else if (request.method === 'GET' && key === '') {
       const prefix = query.get('prefix') ?? '';
       response.end(query.has('versions') ? this.#allBelow(prefix) : this.#presentBelow(prefix));

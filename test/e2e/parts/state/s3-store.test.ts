@@ -12,7 +12,8 @@ import { WorkingStore } from '../../../../src/custody/index.js';
 import { storeBucket } from '../../../../src/schema/index.js';
 import { BucketStore, StoreConflict } from '../../../../src/state/index.js';
 import { startAws } from '../../../support/aws/aws-server.js';
-import { SLOW_DOWN, Trouble } from '../../../support/aws/trouble.js';
+import { Trouble } from '../../../support/aws/trouble.js';
+import { s3Error } from '../../../support/object-storage/s3-dialects.js';
 import { storeContract } from '../../../support/state/store-contract.js';
 
 const root = mkdtempSync(path.join(tmpdir(), 's3-store-'));
@@ -111,7 +112,7 @@ describe('an environment’s store in a bucket', () => {
     test('reports that it cannot be used, and no conflict with another writer', async () => {
       const trouble = new Trouble(server.url);
       const store = await open(await trouble.listen());
-      trouble.mode = SLOW_DOWN;
+      trouble.mode = s3Error(500, 'InternalError');
       const failure = await store.put('lock', body, { absent: true }).catch((error: unknown) => error);
       expect(failure).toMatchObject({ code: 'QRT-STORE' });
       expect(failure).not.toBeInstanceOf(StoreConflict);
@@ -122,7 +123,7 @@ describe('an environment’s store in a bucket', () => {
     test('sends a put once: a second one would find the value of the first and report a conflict', async () => {
       const trouble = new Trouble(server.url);
       const store = await open(await trouble.listen());
-      trouble.mode = SLOW_DOWN;
+      trouble.mode = s3Error(500, 'InternalError');
       await store.put('lock', body, { absent: true }).catch(() => undefined);
       expect(trouble.requests).toBe(1);
       await trouble.close();
@@ -131,7 +132,7 @@ describe('an environment’s store in a bucket', () => {
     test('repeats a read once before it gives up', async () => {
       const trouble = new Trouble(server.url);
       const store = await open(await trouble.listen());
-      trouble.mode = SLOW_DOWN;
+      trouble.mode = s3Error(500, 'InternalError');
       await store.list('').catch(() => undefined);
       expect(trouble.requests).toBe(2);
       await trouble.close();

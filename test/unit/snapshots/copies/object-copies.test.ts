@@ -16,6 +16,7 @@ import { ObjectCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
 import { freePort, startAws } from '../../../support/aws/aws-server.js';
 import { SLOW_DOWN, Trouble } from '../../../support/aws/trouble.js';
 import { EVERYTHING } from '../../../support/everything.js';
+import { s3Error } from '../../../support/object-storage/s3-dialects.js';
 import { dir, kept, ORIGIN } from '../../../support/snapshots/kept.js';
 
 const root = mkdtempSync(path.join(tmpdir(), 's3-'));
@@ -61,6 +62,15 @@ test('a copy soon gives up when the storage answers 503, because the schedule re
   const putting = copiesAt(await trouble.listen()).put(manifest, file);
   await expect(putting).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-STORAGE' });
   expect(trouble.requests).toBeLessThanOrEqual(2);
+  await trouble.close();
+});
+
+test('a copy that is rejected for its encryption names the option', async () => {
+  const { manifest, file } = await kept();
+  const trouble = new Trouble('http://127.0.0.1:9');
+  trouble.mode = s3Error(400, 'InvalidRequest');
+  const putting = copiesAt(await trouble.listen()).put(manifest, file);
+  await expect(putting).rejects.toThrow(/400 InvalidRequest .*serverSideEncryption: false/);
   await trouble.close();
 });
 
