@@ -32,6 +32,11 @@ export function loginError(host: Host, identityFile: string | null, failed: Fail
   const isRelevant = (line: string) => !line.startsWith('no such identity') || line.includes(` ${identityFile}:`);
   const quote =
     endOfOutput(said.split('\n').filter(isRelevant).join('\n'), 5).replaceAll('\n', ' ') || 'ssh gave no reason';
+  const banner = browserPrompt(output);
+  if (banner !== null && (timedOut !== null || TIMED_OUT.test(said))) {
+    const fix = `Run \`${commandFor(host, identityFile)}\` on a terminal, approve the login in your browser, and try again. In CI, use a login without approval: with Tailscale SSH, a rule with the action \`accept\`.`;
+    return cannotLogIn(host, `the server waits for approval in a browser: ${banner.replaceAll('\n', ' ')}`, fix);
+  }
   if (timedOut === 'operator') return cannotLogIn(host, 'the authentication was not completed in time', tryIt);
   if (failedAtJumpHost(output)) {
     return cannotLogIn(host, `the connection to its jump host failed: ${timedOut ? 'timed out' : quote}`, tryIt);
@@ -71,8 +76,22 @@ export function isRefusal(output: string): boolean {
   return !failedAtJumpHost(output) && /Permission denied \(|Too many authentication failures/.test(output);
 }
 
+/** The server's banner, if it has a link and the authentication has not advanced since, as in Tailscale's check mode. */
+export function browserPrompt(output: string): string | null {
+  if (!isAuthenticating(output)) return null;
+  const lines = messagesIn(output.slice(output.lastIndexOf('debug1: '))).split('\n');
+  const banner = endOfOutput(lines.filter((line) => !TIMED_OUT.test(line)).join('\n'), 5);
+  return /https?:\/\//.test(banner) ? banner : null;
+}
+
+/** Whether `ssh` has received the host key. A jump host's `ssh` logs to the same output. */
+export function isAuthenticating(output: string): boolean {
+  return output.lastIndexOf('Server host ') > output.lastIndexOf('channel_connect_stdio_fwd');
+}
+
 /** Whether the server may only be busy. */
 export function isSlow({ output, timedOut }: FailedLogin): boolean {
+  if (browserPrompt(output) !== null) return false;
   return timedOut === 'network' || (timedOut === null && TIMED_OUT.test(messagesIn(output)));
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { hexSha256 } from '../../../lib/index.js';
-import { type FailedLogin, isRefusal, loginName } from './failure.js';
+import { browserPrompt, type FailedLogin, isAuthenticating, isRefusal, loginName } from './failure.js';
 import { type Destination, defaultKeys, flags, pathValue, runtimeFile } from './options.js';
 
 /** How long a control master stays without a user. */
@@ -14,6 +14,10 @@ const PERSIST_S = 60;
 /** How long `ssh` may be silent while it waits for the network, a ProxyCommand, or the operator. */
 const SILENCE_MS = { network: 8_000, proxy: 30_000, operator: 120_000 };
 const POLL_MS = 100;
+/** How long a server is silent after a banner with a link before that counts as a prompt. */
+const PROMPT_AFTER_MS = 1_500;
+/** `ssh` applies its keepalive limit to the authentication too, and would give up on a browser login after 8 s. */
+const AWAIT_BROWSER = `ServerAliveInterval=${SILENCE_MS.operator / 1000 / 4}`;
 
 /** What `ssh` may ask on the terminal. */
 export interface Prompts {
@@ -116,6 +120,11 @@ async function startMaster(
     const exit = once(ssh, 'exit');
     let output = '';
     let heard = performance.now();
+    let shown: string | null = null;
+    const stop = () => {
+      if (ssh.pid === undefined || ssh.exitCode !== null || ssh.signalCode !== null) return;
+      process.kill(onTerminal ? ssh.pid : -ssh.pid);
+    };
     for (;;) {
       const ended = await Promise.race([exit, sleep(POLL_MS)]);
       if (ended?.[0] === 0) return null;
@@ -128,11 +137,18 @@ async function startMaster(
       }
       output = all;
       if (ended) return { output, timedOut: null };
+      const prompt = process.stderr.isTTY && performance.now() - heard > PROMPT_AFTER_MS && browserPrompt(output);
+      if (prompt && !options.includes(AWAIT_BROWSER)) {
+        stop();
+        return await startMaster(to, [AWAIT_BROWSER, ...options], onTerminal, signal);
+      }
+      if (prompt && prompt !== shown) {
+        process.stderr.write(`The login to ${loginName(to.host)} is waiting. The server says:\n${prompt}\n`);
+        shown = prompt;
+      }
       const awaited = awaitedBy(output, to);
       if (!signal.aborted && performance.now() - heard < SILENCE_MS[awaited]) continue;
-      if (ssh.pid !== undefined && ssh.exitCode === null && ssh.signalCode === null) {
-        process.kill(onTerminal ? ssh.pid : -ssh.pid);
-      }
+      stop();
       signal.throwIfAborted();
       return { output, timedOut: awaited === 'operator' ? 'operator' : 'network' };
     }
@@ -141,8 +157,8 @@ async function startMaster(
   }
 }
 
-/** From the host key on, `ssh` itself notices a silent server. A jump host's `ssh` logs to the same output. */
+/** From the host key on, `ssh` itself notices a silent server. */
 function awaitedBy(output: string, { settings }: Destination): keyof typeof SILENCE_MS {
-  if (output.lastIndexOf('Server host ') > output.lastIndexOf('channel_connect_stdio_fwd')) return 'operator';
+  if (isAuthenticating(output)) return 'operator';
   return settings.has('proxycommand') ? 'proxy' : 'network';
 }
