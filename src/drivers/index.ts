@@ -8,9 +8,10 @@ export {
   takenAddressFix,
 } from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
-export { firewallCommands, firewallFix, unreachedFrom } from './hosted/firewall.js';
+export { firewallCommands, firewallFix, rejectedRedirect } from './hosted/firewall.js';
 export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
+export { blockedSources } from './hosted/reachability.js';
 export { assertHostReady, hostProblems } from './hosted/requirements.js';
 export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';

@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import {
+  blockedSources,
   firewallCommands,
   firewallFix,
   HostShell,
   hostProblems,
   missingNft,
+  rejectedRedirect,
   swapRisks,
-  unreachedFrom,
 } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
 import {
@@ -88,7 +89,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   );
   const found = await Promise.all(hosts.map((host) => check(host).catch(failure(`host ${host.address}`))));
   const fit = hosts.filter((host, at) => host.node_addresses.some(hasPortBlock) && found[at]?.every(isNoFailure));
-  return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), logIn))];
+  return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), services?.port, logIn))];
 }
 
 const NOTE_AFTER_MS = 2_000;
@@ -111,18 +112,21 @@ async function checkFirewalls(
   fit: readonly Declared[],
   all: readonly Declared[],
   networks: readonly string[],
+  clientPort: number | undefined,
   logIn: LogIn,
 ): Promise<readonly Finding[]> {
-  const others = (host: Declared, among: readonly Declared[]) => among.filter((one) => one !== host).map(ipOfHost);
-  const unreached = await Promise.all(
-    fit.map((host) =>
-      logIn(host, (shell) => unreachedFrom(shell, others(host, fit))).catch((): readonly string[] => []),
-    ),
-  );
+  const others = (host: Declared, among: readonly Declared[]) => among.filter((one) => one !== host);
+  // A source that fails reports that in its own check.
+  const asSource = (host: Declared) => ({
+    ip: ipOfHost(host),
+    shell: { run: (what: string, script: string) => logIn(host, (shell) => shell.run(what, script)).catch(() => '') },
+  });
   const check = async (host: Declared, shell: HostShell): Promise<Finding[]> => {
     const name = `firewall ${host.address}`;
-    const sources = [...others(host, all), ...networks];
-    const blocked = fit.filter((_, at) => unreached[at]?.includes(ipOfHost(host))).map(ipOfHost);
+    const sources = [...others(host, all).map(ipOfHost), ...networks];
+    const rejected = await rejectedRedirect(shell, clientPort);
+    if (rejected) return [fail(name, rejected.problem, rejected.fix)];
+    const blocked = await blockedSources({ ip: ipOfHost(host), shell }, others(host, fit).map(asSource));
     if (blocked.length > 0) {
       return [
         fail(

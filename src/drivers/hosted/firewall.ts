@@ -1,9 +1,7 @@
-import { BLOCK_PORTS, blocksOn, listenerOf, type PortName } from '../../schema/index.js';
+import { BLOCK_PORTS, PORTS } from '../../schema/index.js';
 import type { HostShell } from './shell.js';
 
-const MEMBER_PORTS: readonly PortName[] = ['api', 'cluster', 'probe', 'redirected', 'peers'];
 const { first, last } = BLOCK_PORTS;
-const ANSWER_SECONDS = 3;
 
 /** The commands with which each firewall lets a network connect, and how it lists them. */
 const FIREWALLS = {
@@ -22,8 +20,8 @@ const FIREWALLS = {
 
 /**
  * The commands that let these sources through the host's active firewall; null without a known one. They open both blocks
- * of ports: a firewall sees a connection to the client port after it was redirected, and the node's own table decides who
- * may use which port.
+ * of ports, and the node's own table decides who may use which. ufw sees a connection to the client port after it was
+ * redirected there; firewalld accepts redirected connections without a rule.
  *
  * @param sources IP addresses and networks (CIDR). Those that have a rule for these ports are left out
  */
@@ -54,20 +52,22 @@ export async function firewallFix(shell: HostShell, sources: readonly string[]):
 }
 
 /**
- * Those of the other servers at which something drops or rejects this host's connections to a member's ports. No node has
- * to run: a closed port answers at once.
- *
- * @param others their IP addresses
+ * Whether firewalld rejects the redirect of the client port, which no rule for a port or source overrides. It admits
+ * only ports that it forwards itself.
  */
-export async function unreachedFrom(shell: HostShell, others: readonly string[]): Promise<readonly string[]> {
-  const listeners = others
-    .flatMap(blocksOn)
-    .flatMap((address) => MEMBER_PORTS.map((name) => listenerOf(address, name)));
-  const script = `try() {
-  said=$(timeout ${ANSWER_SECONDS} bash -c "exec 3<> /dev/tcp/$1/$2" 2>&1) || case $said in *refused*) ;; *) echo $1 ;; esac
-}
-${listeners.map(({ host, port }) => `try ${host} ${port} &`).join('\n')}
-wait`;
-  const unreached = (await shell.run('connect to the other servers', script)).split('\n');
-  return others.filter((ip) => unreached.includes(ip));
+export async function rejectedRedirect(
+  shell: HostShell,
+  port: number = PORTS.api,
+): Promise<{ readonly problem: string; readonly fix: string } | null> {
+  const file = '/etc/firewalld/firewalld.conf';
+  const script = `grep -Eqis '^\\s*StrictForwardPorts\\s*=\\s*(yes|true)' ${file} || exit 0
+rules=$(${FIREWALLS.firewalld.rules} && firewall-cmd --list-all-policies) || exit 0
+echo "$rules" | grep -Eq '\\sport=${port}:|forward-port port="${port}"' || echo rejected`;
+  if ((await shell.run('read the settings of firewalld', script)) === '') return null;
+  return {
+    problem: `firewalld on ${shell.host.address} has StrictForwardPorts=yes, and rejects clients on port ${port}`,
+    fix: `Turn that off, which also opens ports that Docker or Podman publish there. As root:
+sed -i 's/^\\s*StrictForwardPorts.*/StrictForwardPorts=no/' ${file}
+firewall-cmd --reload`,
+  };
 }

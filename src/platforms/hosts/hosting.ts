@@ -55,7 +55,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     const phase = waits ? 'waiting' : 'started';
     await registry.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
     try {
-      if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost());
+      if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost(), needs.port);
       await prepared.complete();
       if (!waits) await start(id, request.signal);
       return id;

@@ -1,5 +1,5 @@
 // Which servers the packet filters of nodes on their servers' own addresses admit as members.
-import { firewallFix, type HostShell, ServicesNode, unreachedFrom } from '../../drivers/index.js';
+import { blockedSources, firewallFix, type HostShell, rejectedRedirect, ServicesNode } from '../../drivers/index.js';
 import { serialized } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
@@ -39,6 +39,7 @@ export async function admitServers(servers: Servers, lost: readonly string[], si
 /**
  * Checks that the first node of a server and the other servers reach each other. Servers that are off are left out.
  *
+ * @param port the clients' port
  * @throws QuorateError `QRT-HOST-FIREWALL` with the rules to add
  */
 export async function assertConnected(
@@ -46,14 +47,23 @@ export async function assertConnected(
   shell: HostShell,
   id: string,
   lost: readonly string[],
+  port: number | undefined,
 ): Promise<void> {
   const nodes = await servers.nodes();
-  const own = ipOf(nodes.find((machine) => machine.id === id)?.address ?? '');
+  const address = nodes.find((machine) => machine.id === id)?.address ?? '';
+  const own = ipOf(address);
   const others = nodes.filter((machine) => machine.id !== id && !lost.includes(machine.id));
+  // The check of another server may have begun before this node existed, and still listen on its ports.
+  await serialized(`ports of ${own}`, async () => undefined);
   if (ipsOf(others).includes(own)) return;
+  const rejected = await rejectedRedirect(shell, port);
+  if (rejected) throw new QuorateError('QRT-HOST-FIREWALL', rejected.problem, rejected.fix);
   const check = (machine: EnrolledMachine) => async (other: HostShell) => {
     const ip = ipOf(machine.address);
-    const [out, back] = await Promise.all([unreachedFrom(shell, [ip]), unreachedFrom(other, [own])]);
+    const here = { ip: own, shell };
+    const there = { ip, shell: other };
+    const out = await serialized(`ports of ${ip}`, () => blockedSources(there, [here]));
+    const back = await serialized(`ports of ${own}`, () => blockedSources(here, [there], address));
     if (out.length + back.length === 0) return;
     const [from, to, closed] = out.length > 0 ? [own, ip, other] : [ip, own, shell];
     const fix = await firewallFix(
