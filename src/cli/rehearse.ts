@@ -94,7 +94,7 @@ export function rehearseUpgradeCommand(io: CommandIO = processIO, input: ShareIn
       });
     });
   return withExitCodes(command, {
-    0: 'the upgrade works, or the backup passes',
+    0: 'no break was found, or the backup passes',
     1: 'something breaks, or the backup is missing, old or damaged',
     2: 'cannot tell',
   });

@@ -11,12 +11,22 @@ export const TRIAL: Scope = { readsSecrets: false, budgetMs: 60_000, most: 100 }
 /** Checks that run whatever the budget. */
 const REQUIRED: readonly CheckKind[] = ['mount', 'policy', 'login', 'database', 'identity', 'audit'];
 
+/** The part of the budget after which no further role, key or token is tried, so that settings are still compared. */
+const BUDGET_FOR_USES = 2 / 3;
+
+/** A check that has failed. */
+export interface FailedCheck extends Check {
+  readonly reason: string;
+  /** What to do, where the check knows. `CLI` stands for `vault` or `bao`. */
+  readonly remedy: string | undefined;
+  /** Checks whose failure would explain this one, as `KIND SUBJECT`. */
+  readonly explainedBy: readonly string[];
+}
+
 /** What works in a copy with the current release. A check that fails later, and not here, is a regression. */
 export class Baseline {
   readonly #trials = new Map<Check, Trial>();
-  readonly #failing = new Map<Check, string>();
-  /** What to do about a regression, where its check knows. `CLI` stands for `vault` or `bao`. */
-  readonly remedies = new Map<Check, string>();
+  readonly #failing = new Map<Check, unknown>();
 
   private constructor(
     readonly inventory: Inventory,
@@ -35,7 +45,7 @@ export class Baseline {
     signal: AbortSignal,
     scope: Scope = TRIAL,
   ): Promise<Baseline> {
-    const ends = performance.now() + scope.budgetMs;
+    const started = performance.now();
     await liftRateLimits(engine);
     const inventory = await inventoryOf(engine, scope);
     inventory.checks.push(...(typeof more === 'function' ? await more(inventory) : more));
@@ -43,6 +53,7 @@ export class Baseline {
     const [trials, failing] = [baseline.#trials, baseline.#failing];
     const prepare = async (check: Check) => {
       const { kind, subject } = check;
+      const ends = started + scope.budgetMs * (kind === 'object' ? 1 : BUDGET_FOR_USES);
       if (!REQUIRED.includes(kind) && performance.now() > ends) {
         return void inventory.skipped.push({ kind, subject, reason: 'the time for checks was used up' });
       }
@@ -62,47 +73,74 @@ export class Baseline {
     return this.inventory.checks.filter((check) => this.#trials.has(check));
   }
 
-  /** Checks that fail with the current release, with their reasons. */
-  get failing(): ReadonlyMap<Check, string> {
+  /** Checks that fail with the current release. */
+  get failing(): FailedCheck[] {
     return this.#inOrder(this.#failing);
+  }
+
+  /** What is in use and was not tried, or only with a substitute. @param release the current one */
+  untried(release: string): { kind: CheckKind | 'list'; subject: string; reason: string }[] {
+    return [
+      ...this.inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })),
+      // No client relies on a request that the current release rejects.
+      ...this.failing
+        .filter(({ kind }) => kind !== 'limit' && kind !== 'client')
+        .map(({ kind, subject, reason }) => ({
+          kind,
+          subject,
+          reason: `it fails with ${release} in the copy: ${reason}`,
+        })),
+      ...this.inventory.skipped,
+      ...this.passing.flatMap(({ kind, subject, caveat }) => (caveat ? { kind, subject, reason: caveat } : [])),
+    ];
   }
 
   /**
    * Repeats the passing checks with another release.
    *
-   * @param isWanted which of them. @default all whose failure is a break
-   * @returns those that fail, with their reasons
+   * @param isWanted which of them. @default all
+   * @returns those that fail
    */
-  async regressions(
-    engine: EngineClient,
-    isWanted = (check: Check) => !check.isAdvisory,
-  ): Promise<ReadonlyMap<Check, string>> {
-    const failures = new Map<Check, string>();
+  async regressions(engine: EngineClient, isWanted: (check: Check) => boolean = () => true): Promise<FailedCheck[]> {
+    const failures = new Map<Check, unknown>();
     for (const checks of phasesOf(this.passing.filter(isWanted))) {
       await this.#each(checks, failures, async (check) => await this.#trials.get(check)?.(engine));
     }
     return this.#inOrder(failures);
   }
 
-  async #each(checks: readonly Check[], failures: Map<Check, string>, attempt: (check: Check) => Promise<unknown>) {
-    const waiting = checks.values();
-    const work = async () => {
-      for (const check of waiting) {
+  async #each(checks: readonly Check[], failures: Map<Check, unknown>, attempt: (check: Check) => Promise<unknown>) {
+    const suspects: Check[] = [];
+    const work = async (queue: Iterable<Check>) => {
+      for (const check of queue) {
         this.signal.throwIfAborted();
         await attempt(check).catch((error: unknown) => {
-          failures.set(check, reasonForReport(error));
-          if (error instanceof Failure) this.remedies.set(check, error.remedy);
+          if (queue !== suspects && /\b500\b/.test(reasonForReport(error))) suspects.push(check);
+          else failures.set(check, error);
         });
       }
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    const waiting = checks.values();
+    await Promise.all(Array.from({ length: AT_ONCE }, () => work(waiting)));
+    // Our own concurrent writes can conflict in the storage, so an internal error counts only if it also occurs alone.
+    await work(suspects);
   }
 
-  #inOrder(found: ReadonlyMap<Check, string>): ReadonlyMap<Check, string> {
-    return new Map(
-      this.inventory.checks.flatMap((check) => (found.has(check) ? [[check, found.get(check) ?? '']] : [])),
-    );
+  #inOrder(errors: ReadonlyMap<Check, unknown>): FailedCheck[] {
+    return this.inventory.checks.flatMap((check) => (errors.has(check) ? failed(check, errors.get(check)) : []));
   }
+}
+
+function failed(check: Check, error: unknown): FailedCheck {
+  const { kind, subject, policies = [] } = check;
+  const known = error instanceof Failure ? error : undefined;
+  const explainedBy = [
+    ...policies.map((name) => `policy ${name}`),
+    ...(kind === 'object' ? [`database ${subject}`] : []),
+    ...(['role', 'ciphertext', 'key'].includes(kind) ? [`object ${subject}`] : []),
+    ...(known?.explainedBy ?? []),
+  ];
+  return { ...check, reason: reasonForReport(error), remedy: known?.remedy, explainedBy };
 }
 
 function phasesOf(checks: readonly Check[]): readonly [uses: Check[], objects: Check[]] {

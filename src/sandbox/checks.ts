@@ -5,14 +5,13 @@ import { Api } from './probes/api.js';
 import { probeAudit } from './probes/audit.js';
 import { probePki, probeSsh } from './probes/certificates.js';
 import { must, type Scope } from './probes/check.js';
+import { probeClients } from './probes/clients.js';
 import { probeIdentityTokens, probeTotp, probeTransit } from './probes/keys.js';
 import { probeLogins } from './probes/logins.js';
 import { probeObject, probeObjects, probePublic } from './probes/objects.js';
 import { probePolicies } from './probes/policies.js';
 import { probeSecrets } from './probes/secrets.js';
 import { type Inventory, Survey } from './probes/survey.js';
-
-export type { Check, CheckKind } from './probes/check.js';
 
 /** By type of secrets engine: how its roles, keys or secrets are used. Other types need a server outside the sandbox. */
 const USES: Readonly<Record<string, (survey: Survey, path: string, mount: Mount) => void | Promise<void>>> = {
@@ -57,8 +56,10 @@ async function probeNamespace(survey: Survey): Promise<void> {
     if (mount.type === 'database') await probeConnections(survey, path);
   }
   for (const [path, mount] of Object.entries(await survey.seen('sys/auth', engine.auth.list(), {}))) {
-    if (mount.type.endsWith('token')) await probeObjects(survey, `auth/${path}`);
-    else if (!(await probeMount(survey, 'auth', path, mount))) continue;
+    if (mount.type.endsWith('token')) {
+      probeObject(survey, `sys/auth/${path}tune`, survey.api.routes.get('sys/auth/{path}/tune'), false);
+      await probeObjects(survey, `auth/${path}`);
+    } else if (!(await probeMount(survey, 'auth', path, mount))) continue;
     await probeLogins(survey, `auth/${path}`, mount);
   }
   await probePolicies(survey);
@@ -66,7 +67,9 @@ async function probeNamespace(survey: Survey): Promise<void> {
   await probeIdentityTokens(survey);
   probePublic(survey, 'identity/');
   for (const mount of ['identity/', 'sys/']) await probeObjects(survey, mount);
-  if (survey.namespace === '') await probeAudit(survey);
+  if (survey.namespace !== '') return;
+  probeClients(survey);
+  await probeAudit(survey);
 }
 
 /** What is checked of every mount, whatever its plugin. @returns whether it answers */

@@ -10,6 +10,7 @@ import {
 import { isLockedRelease } from '../engine/index.js';
 import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
 import {
+  CERTIFICATE_MOUNT,
   engineRelease,
   hasCode,
   minorOf,
@@ -19,12 +20,13 @@ import {
   rehearseCommand,
   type SnapshotManifest,
 } from '../schema/index.js';
-import { Baseline } from './baseline.js';
-import type { Check, CheckKind } from './checks.js';
+import { Baseline, type FailedCheck } from './baseline.js';
+import { byCause } from './causes.js';
 import { ClusterCopy, type CopyHost, sharesForCopy } from './cluster-copy.js';
 import { assertUsable, sealEndpoints } from './cluster-seal.js';
 import { probeSandbox } from './isolation.js';
 import { type CurrentImage, newMachines, nullIfUnavailable, openOnMachine } from './machine/host.js';
+import { type CheckKind, some } from './probes/check.js';
 import { NotServing } from './sandbox.js';
 
 /** Checks that have to pass with any release, so that they need no baseline. */
@@ -140,16 +142,23 @@ async function check(copy: ClusterCopy, { next, current }: Setting, shares: read
   const baseline = await copy.asAdmin((engine) => Baseline.record(engine, [], signal));
   if (current) await copy.restartWith(next, shares);
   const failures = current
-    ? [...(await copy.asAdmin((engine) => baseline.regressions(engine)))]
-    : [...baseline.failing].filter(([{ kind }]) => ABSOLUTE.includes(kind));
-  const mounts = failures.flatMap(([{ kind, subject }]) => (kind === 'mount' ? subject : []));
-  const broken = failures.filter(([{ kind, subject, plugin }]) => {
-    // Everything in a mount that does not respond fails for the same reason.
-    if (kind !== 'mount' && mounts.some((mount) => subject.startsWith(mount))) return false;
-    return !ctx.core.includes(subject) && !untried.some(({ name }) => name === plugin);
-  });
+    ? await copy.asAdmin((engine) => baseline.regressions(engine))
+    : baseline.failing.filter(({ kind }) => ABSOLUTE.includes(kind));
+  const causes = byCause(failures)
+    .map(([cause]) => cause)
+    .filter(({ subject, plugin }) => !ctx.core.includes(subject) && !untried.some(({ name }) => name === plugin));
+  for (const one of causes.filter(({ isAdvisory }) => isAdvisory)) {
+    progress(`with ${release}, check whether clients rely on ${described(one)}`, 'notice');
+  }
+  const broken = causes.filter(({ isAdvisory }) => !isAdvisory);
   if (broken.length > 0) throw unserved(release, broken.map(described));
-  progress(`${release} is active on the copy, serves every mount, and lets clients log in`, 'notice');
+  // The trial itself has logged in with Quorate's auth method.
+  const left = baseline
+    .untried(release)
+    .map(({ subject }) => subject)
+    .filter((subject) => !subject.startsWith(`auth/${CERTIFICATE_MOUNT}/`));
+  const gaps = left.length > 0 ? `; not tried: ${some(left)}` : '';
+  progress(`${release} is active on the copy, and no break was found${gaps}`, 'notice');
 }
 
 /** The engine that took the snapshot, and the image of the old machines; null for an engine that Quorate cannot run. */
@@ -186,14 +195,14 @@ function notTried(release: string, { environment }: ClusterSpec, cause: QuorateE
   );
 }
 
-function described([{ kind, subject, plugin }, reason]: readonly [Check, string]): string {
+function described({ kind, subject, plugin, reason }: FailedCheck): string {
   return `${kind === 'policy' ? 'policy ' : ''}${subject} (${plugin ?? reason})`;
 }
 
-function unserved(release: string, mounts: readonly string[]): QuorateError {
+function unserved(release: string, broken: readonly string[]): QuorateError {
   return new QuorateError(
     'QRT-VERSION-TRIAL',
-    `${release} does not serve everything in a copy of this cluster: ${mounts.join(', ')}`,
-    'Nothing was changed. Correct these policies. Disable these mounts if nobody needs them, move what is in them elsewhere, or stay with the current engine.',
+    `${release} does not serve everything in a copy of this cluster: ${broken.join(', ')}`,
+    'Nothing was changed. Correct these policies, and replace these settings by ones that both releases have. Disable these mounts if nobody needs them, move what is in them elsewhere, or stay with the current engine.',
   );
 }

@@ -44,12 +44,13 @@ describe('an OpenBao 2.7.1 with many features, which Quorate does not manage', (
     expect(report).toMatchObject({ exitCode: 0, breaks: [], differences: [], cluster: { id } });
     expect(report.untried.map(({ subject, reason }) => [subject, reason])).toEqual([
       ['database/roles/report', expect.stringContaining('outside the sandbox')],
+      ['auth/cert/certs/hosts', expect.stringContaining('another CA')],
       ['openbao', expect.stringContaining('--changelog')],
     ]);
-    expect(report.tried).toMatchObject({ audit: 1, certificate: 2, secret: 2, role: 10, ciphertext: 3, key: 1 });
+    expect(report.tried).toMatchObject({ audit: 1, certificate: 2, secret: 2, role: 9, ciphertext: 3, key: 1 });
     expect(report.replay).toMatchObject({ denied: 0, unsampled: 0, unreadable: 0 });
     expect(laptop.read('report.md')).toMatch(
-      /^# 1 thing in use could not be tried\. .* works; 14 of 15 roles and keys/,
+      /^# No break found .*; 13 of 15 roles and keys tried\. Not tried: database\/roles\/report, auth\/cert/,
     );
     for (const secret of [PASSWORD, 'team/db', 'a name']) expect(report.printed).not.toContain(secret);
     expect(laptop.leftovers()).toEqual([]);
@@ -123,12 +124,12 @@ describe('an OpenBao 2.7.1 with many features, which Quorate does not manage', (
     const responses: string[] = [];
     const admin = original.observed((text) => responses.push(text)).withToken(String(auth?.['client_token']));
     const baseline = await Baseline.record(admin, [], new AbortController().signal, { ...TRIAL, budgetMs: 600_000 });
-    expect([...baseline.failing].map(([{ subject }, reason]) => `${subject}: ${reason}`)).toEqual([]);
+    expect(baseline.untried('it').filter(({ reason }) => reason.startsWith('it fails'))).toEqual([]);
     await root.write('identity/entity/name/kim', {
       metadata: { team: 'other', host: 'kim.corp.test', accounts: 'kim' },
     });
-    const lost = [...(await baseline.regressions(admin))].filter(([{ kind }]) => kind !== 'object');
-    expect(lost.map(([{ subject }, reason]) => [subject, reason])).toEqual([
+    const lost = (await baseline.regressions(admin)).filter(({ kind }) => kind !== 'object');
+    expect(lost.map(({ subject, reason }) => [subject, reason])).toEqual([
       ['identity/entity/name/kim', expect.stringContaining('{{identity.entity.metadata.team}}')],
     ]);
     const secrets = new RegExp(`${PASSWORD}|"kept"|PRIVATE KEY|"signed_key":"|"code":"\\d|"token":"ey`);

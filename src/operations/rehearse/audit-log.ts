@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { fields, type Operation, type Route, strings } from '../../sandbox/index.js';
+import { fields, isDefault, type Operation, type Route, strings } from '../../sandbox/index.js';
 import { reasonOf } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 
@@ -42,7 +42,7 @@ export interface RequestGroup {
   count: number;
   /** How often each path was requested. They may be those of secrets, and stay out of reports. */
   readonly paths: Map<string, number>;
-  /** How often each of the endpoint's parameters was sent. */
+  /** How often each of the endpoint's parameters was sent, unless with its default. Only strings are hashed. */
   readonly parameters: Map<string, number>;
 }
 
@@ -104,8 +104,9 @@ export class Traffic {
     if (!caller || !group) return 'unsampled';
     if (caller.names.size < MOST_NAMES) caller.names.add(String(auth['display_name'] ?? 'no token').slice(0, 100));
     group.count += 1;
-    for (const name of Object.keys(fields(request['data']))) {
-      if (route.parameters.has(name)) group.parameters.set(name, (group.parameters.get(name) ?? 0) + 1);
+    for (const [name, value] of Object.entries(fields(request['data']))) {
+      if (!route.parameters.has(name) || isDefault(value, route.parameters.get(name))) continue;
+      group.parameters.set(name, (group.parameters.get(name) ?? 0) + 1);
     }
     const count = group.paths.get(path);
     const isFull =

@@ -6,7 +6,7 @@ import { Baseline, Isolation, NotServing, temporaryPaths } from '../../sandbox/i
 import { duration, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { assertSameSeal, ForeignCopy, type OpenRequest } from './foreign-copy.js';
 import { newestSnapshot } from './newest-snapshot.js';
-import { type Coverage, coverageOf, type RehearsalReport, snapshotInfo, type Untried, untriedIn } from './report.js';
+import { type Coverage, coverageOf, type RehearsalReport, snapshotInfo, type Untried } from './report.js';
 import { unrecordedRelease } from './route.js';
 import { type ForeignSnapshot, inspectSnapshot } from './snapshot.js';
 
@@ -162,7 +162,7 @@ async function checkData(report: Draft, copy: ForeignCopy, release: string, { pr
   progress('checking the restored data');
   const baseline = await Baseline.record(copy.engine, [], signal, copy.scope);
   copy.assertTokenLasted();
-  const untried = [...copy.untried, ...untriedIn(baseline, release)];
+  const untried = [...copy.untried, ...baseline.untried(release)];
   const damaged = untried.filter(({ kind, reason }) => STORED.includes(kind) && /\b500\b/.test(reason));
   Object.assign(report, coverageOf(baseline, untried));
   report.untried = untried.filter((one) => !damaged.includes(one));

@@ -22,6 +22,7 @@ const KINDS: Readonly<Record<CheckKind, readonly [one: string, many: string]>> =
   object: ['object', 'objects'],
   endpoint: ['endpoint', 'endpoints'],
   limit: ['large request', 'large requests'],
+  client: ['client format', 'client formats'],
   request: ['request', 'requests'],
 };
 
@@ -39,15 +40,21 @@ export function rehearsalDocument(report: RehearsalReport): Document {
   };
 }
 
-function headline({ verdict, from, to, breaks, differences, untried, coverage }: RehearsalReport): string {
+function headline({ verdict, from, to, breaks, differences, untried, coverage, samples }: RehearsalReport): string {
   const upgrade = `upgrade from ${from} to ${to}`;
   if (verdict === 'breaks') return `The ${upgrade} breaks ${counted(breaks.length, 'thing')}`;
   if (verdict === 'unknown') return `Cannot tell whether the ${upgrade} works: mounts or policies were not tried`;
   if (from === to) return `The cluster runs ${to} already, and its snapshot opens`;
-  const review = differences.length > 0 ? `, ${counted(differences.length, 'difference')} to review` : '';
-  const works = `${upgrade} works; ${coverage.tried} of ${coverage.total} roles and keys tried${review}`;
-  const open = untried.filter(({ kind }) => kind !== 'changelog').length;
-  return open > 0 ? `${counted(open, 'thing')} in use could not be tried. Otherwise the ${works}` : `The ${works}`;
+  const open = untried.filter(({ kind }) => kind !== 'changelog').map(({ subject }) => subject);
+  const held = differences.filter(({ kind }) => kind === 'client').map(({ subject }) => subject);
+  const others = differences.length - held.length;
+  return [
+    `No break found in the ${upgrade}; ${coverage.tried} of ${coverage.total} roles and keys tried`,
+    ...(open.length > 0 ? [`Not tried: ${some(open, ', ', 3)}`] : []),
+    ...(samples.length > 0 ? [`${counted(samples.length, 'list')} only sampled`] : []),
+    ...(held.length > 0 ? [`Check your clients for: ${some(held, ', ', 3)}`] : []),
+    ...(others > 0 ? [`${counted(others, 'difference')} to review`] : []),
+  ].join('. ');
 }
 
 function counted(count: number, noun: string): string {
@@ -121,9 +128,10 @@ function grouped<T extends { readonly subject: string }>(items: readonly T[]): (
 }
 
 function findings(breaks: readonly Break[]): Item[] {
-  return grouped(breaks).map(([{ release, kind, reason, cure, requests, clients = [] }, subjects]) => [
+  return grouped(breaks).map(([{ release, kind, reason, cure, requests, clients = [], related }, subjects]) => [
     kind === 'start' ? `${release} does not become active` : `${named(kind, subjects)}, with ${release}`,
     ...reason.split('\n'),
+    ...(related ? [`Same cause: ${some([...new Set(related.map((one) => named(one.kind, [one.subject])))])}`] : []),
     ...(requests ? [`${counted(requests, 'request')} in the audit log, by ${some(clients)}`] : []),
     `Fix: ${cure}`,
   ]);
@@ -146,10 +154,23 @@ function sectionsOf({ breaks, differences, untried, samples, notes, changelog, s
     const paths = concerns.slice(0, MOST_PATHS).map((path) => `\`${path}\``);
     return [[release, ...paths].join(', ') + more, text];
   };
+  const held = differences.filter(({ kind }) => kind === 'client');
+  const removed = differences.filter(({ kind }) => kind === 'endpoint');
+  const others = differences.filter((one) => !held.includes(one) && !removed.includes(one));
+  const summaries = removed.map(
+    ({ subject, release, reason, cure }): Item => [`${subject}, with ${release}: ${reason}. ${cure}`],
+  );
+  const details = [...breaks, ...differences].flatMap(({ related = [] }) => related);
   return [
     { title: 'What breaks', style: 'failure', items: findings(breaks) },
+    { title: 'What breaks if clients hold or send it', items: findings(held) },
     ...gapSections(untried, samples),
-    { title: 'What else differs', items: findings(differences) },
+    { title: 'What else differs', items: [...findings(others), ...summaries] },
+    {
+      title: 'Removals and related failures in full',
+      style: 'folded',
+      items: details.map(({ subject, reason }) => [subject, reason]),
+    },
     { title: 'What changes for clients and servers', items: notes.map(noted) },
     { title: 'Steps', style: 'numbered', items: steps.map((step) => [step]) },
     { title: "From the vendor's changelog, for the features in use", style: 'folded', items: changelog.map(noted) },

@@ -1,7 +1,7 @@
 import semver from 'semver';
 import { judgePair } from '../../cluster/index.js';
 import { engineCapabilities, releaseName } from '../../engine/index.js';
-import type { Baseline, CheckKind } from '../../sandbox/index.js';
+import { type Baseline, byCause, type CheckKind, type Symptom } from '../../sandbox/index.js';
 import { type EngineRelease, seconds } from '../../schema/index.js';
 import type { Note } from './notes.js';
 import type { ServerSettings } from './server-settings.js';
@@ -22,7 +22,7 @@ export interface RehearsalReport extends Coverage {
   readonly schema: 1;
   /** ISO 8601. */
   readonly when: string;
-  /** `unknown`: nothing broke, but mounts or policies could not be tried. */
+  /** `works`: no break was found in what was tried. `unknown`: nothing broke, but mounts or policies could not be tried. */
   readonly verdict: 'works' | 'breaks' | 'unknown';
   /** For example `vault@1.19.0`. */
   readonly from: string;
@@ -95,10 +95,36 @@ export interface Break {
   /** From an audit log: how many requests it affects, and the display names of their tokens, the busiest first. */
   readonly requests?: number;
   readonly clients?: readonly string[];
+  /** What else fails for the same cause; for a summary, all that it stands for. */
+  readonly related?: readonly Pick<Break, 'kind' | 'subject' | 'reason'>[];
 }
 
 /** A break or difference of the release that is being tried. */
 export type Finding = Omit<Break, 'release'>;
+
+/** A finding before those with the same cause are merged. */
+export type Evidence = Finding & Symptom & { readonly isAdvisory?: boolean };
+
+/** One finding for each cause, with the requests and clients of all its symptoms. */
+export function findingsOf(evidence: readonly Evidence[]): Record<'breaks' | 'differences', Finding[]> {
+  const [breaks, differences]: [Finding[], Finding[]] = [[], []];
+  for (const group of byCause(evidence)) {
+    const [{ explainedBy: _, cause: __, isAdvisory, ...first }] = group;
+    const logged = group.filter(({ requests }) => requests).toSorted((a, b) => (b.requests ?? 0) - (a.requests ?? 0));
+    const [, ...related] = new Map(
+      group.map(({ kind, subject, reason }) => [`${kind} ${subject} ${reason}`, { kind, subject, reason }]),
+    ).values();
+    (isAdvisory ? differences : breaks).push({
+      ...first,
+      ...(related.length > 0 && { related }),
+      ...(logged.length > 0 && {
+        requests: logged.reduce((sum, { requests = 0 }) => sum + requests, 0),
+        clients: [...new Set(logged.flatMap(({ clients = [] }) => clients))],
+      }),
+    });
+  }
+  return { breaks, differences };
+}
 
 /** Something that the rehearsal says nothing about. */
 export interface Untried {
@@ -115,24 +141,9 @@ export function verdictOf(breaks: readonly Break[], untried: readonly Untried[])
 /** Kinds of checks that stand for one role or key each. */
 const COUNTED: readonly string[] = ['role', 'ciphertext', 'key'];
 
-/** What a baseline says nothing about. @param release the current one */
-export function untriedIn({ inventory, failing }: Baseline, release: string): Untried[] {
-  return [
-    ...inventory.unseen.map((list) => ({ kind: 'list' as const, ...list })),
-    // A request that the current release rejects as too large is one that no client sends.
-    ...[...failing]
-      .filter(([{ kind }]) => kind !== 'limit')
-      .map(([{ kind, subject }, why]) => ({
-        kind,
-        subject,
-        reason: `it fails with ${release} in the copy: ${why}`,
-      })),
-    ...inventory.skipped,
-  ];
-}
-
 /** How much a baseline covers. */
-export function coverageOf({ passing, inventory }: Baseline, untried: readonly Untried[]): Coverage {
+export function coverageOf(baseline: Baseline, untried: readonly Untried[]): Coverage {
+  const passing = baseline.passing.filter(({ caveat }) => !caveat);
   const tried: Partial<Record<CheckKind, number>> = {};
   for (const { kind } of passing) tried[kind] = (tried[kind] ?? 0) + 1;
   const count = (items: readonly { readonly kind: string }[]) =>
@@ -140,7 +151,7 @@ export function coverageOf({ passing, inventory }: Baseline, untried: readonly U
   return {
     tried,
     coverage: { tried: count(passing), total: count(passing) + count(untried) },
-    samples: inventory.samples,
+    samples: baseline.inventory.samples,
   };
 }
 

@@ -10,7 +10,7 @@ import { givenFile, givenText, refusal } from './input-files.js';
 export interface ServerSettings extends SandboxSettings {
   /** The addresses of the seal's key service. */
   readonly endpoints: readonly Endpoint[];
-  /** Lines for its listener: the limits that the servers set on the JSON of requests. */
+  /** Lines for its listener: the limits that the servers set on the JSON and the token of requests. */
   readonly listener: string;
   /** The files as they are, for the releases' own parsers; none unless they configure a whole server. */
   readonly sources: readonly { readonly name: string; readonly text: string }[];
@@ -85,7 +85,9 @@ export async function serverSettings(
   ].join('\n');
   const isRaft = items.some(({ keys }) => keys.join() === 'storage,raft');
   const [storages, listeners] = [blocksOf(items, 'storage', 'backend'), blocksOf(items, 'listener')];
-  const limits = Object.entries(listeners[0] ?? {}).filter(([name]) => /^max_(request_)?json_/.test(name));
+  const limits = Object.entries(listeners[0] ?? {}).filter(([name]) =>
+    /^max_((request_)?json_|token_header_size)/.test(name),
+  );
   const [setTwice = null] = sources.flatMap(({ text }) => repeatedAttributes(text));
   return {
     listener: limits.map(([name, value]) => `${name} = ${hclString(value)}`).join('\n'),

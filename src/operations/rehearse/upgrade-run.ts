@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { EngineError, EngineUnreachable, releaseName } from '../../engine/index.js';
 import {
   Baseline,
-  type Check,
   fields,
   type Inventory,
   NotServing,
@@ -12,13 +11,21 @@ import {
 } from '../../sandbox/index.js';
 import { type EngineRelease, hasCode, seconds } from '../../schema/index.js';
 import { type Verification, verifyConfiguration } from './configuration-check.js';
-import { apisOf, goneEndpoints, limitChecks } from './endpoints.js';
+import { apisOf, limitChecks, removals } from './endpoints.js';
 import { fixFor, fixForStart, withCli } from './fixes.js';
 import type { ForeignCopy, OpenRequest } from './foreign-copy.js';
 import { LoggedErrors } from './logged-errors.js';
 import { loginCheck, type NamedLogin } from './logins.js';
 import { Replay } from './replay.js';
-import { type Break, type Finding, type RehearsalReport, type Run, type Untried, untriedIn } from './report.js';
+import {
+  type Break,
+  type Evidence,
+  type Finding,
+  findingsOf,
+  type RehearsalReport,
+  type Run,
+  type Untried,
+} from './report.js';
 
 /** What the user provides for a run. */
 export interface RunRequest extends OpenRequest {
@@ -89,7 +96,7 @@ export class UpgradeRun {
     ];
     const ownLogins = new Map(request.logins.map(({ path, body }) => [path.toLowerCase(), body]));
     const baseline = await Baseline.record(copy.engine, more, request.signal, { ...copy.scope, ownLogins });
-    untried.push(...copy.untried, ...untriedIn(baseline, name));
+    untried.push(...copy.untried, ...baseline.untried(name));
     if (request.auditLogs.length > 0) request.progress('reading the audit log');
     const replay =
       request.auditLogs.length > 0
@@ -172,7 +179,7 @@ export class UpgradeRun {
   /** Asks a release all that the current one was asked. @returns how many checks fail */
   async #compare(release: EngineRelease, { baseline, replay }: Control, isLast: boolean): Promise<number> {
     const { engine } = this.copy;
-    const { inventory, remedies } = baseline;
+    const { inventory } = baseline;
     const silent = await baseline.regressions(engine, ({ kind }) => kind === 'audit');
     // Each device formats and hashes every request, which takes longer than most requests. No later release needs them.
     const devices = isLast ? await engine.audit.list().catch(() => ({})) : {};
@@ -183,16 +190,13 @@ export class UpgradeRun {
       if (!apis.has(namespace))
         this.untried.push({ kind: 'list', subject: `${namespace}sys/internal/specs/openapi`, reason });
     }
-    this.#note(this.breaks, release, (await replay?.losses(engine, apis)) ?? []);
+    const evidence: Evidence[] = (await replay?.losses(engine, apis)) ?? [];
     const failures = [...(await baseline.regressions(engine, ({ kind }) => kind !== 'audit')), ...silent];
     const errors = await this.#log.fresh(
       [...inventory.namespaces.values()].flatMap(({ identities }) => identities.stores),
     );
-    const subjects = (wanted: Check['kind']) =>
-      failures.flatMap(([{ kind, subject }]) => (kind === wanted ? subject : []));
-    const [mounts, policies, connections] = [subjects('mount'), subjects('policy'), subjects('database')];
-    for (const [check, reason] of failures) {
-      const { kind, subject, isAdvisory } = check;
+    for (const check of failures) {
+      const { kind, subject, reason, explainedBy, isAdvisory = false } = check;
       if (kind === 'audit' && this.#log.missedSyslog && inventory.features.get('audit/syslog')?.includes(subject)) {
         this.untried.push({
           kind,
@@ -201,26 +205,19 @@ export class UpgradeRun {
         });
         continue;
       }
-      // What needs a mount, a policy or a plugin that fails has the same cause.
-      const isExplained =
-        (kind !== 'mount' &&
-          mounts.some((mount) => subject.replace(/sys\/mounts\/|sys\/(?=auth\/)/, '').startsWith(mount))) ||
-        check.policies?.some((name) => policies.includes(name)) ||
-        (kind === 'object' && connections.includes(subject));
-      const cure = remedies.get(check) ?? fixFor(check, reason, release);
-      if (!isExplained)
-        this.#note(isAdvisory ? this.differences : this.breaks, release, [{ kind, subject, reason, cure }]);
+      const cure = check.remedy ?? fixFor(check, reason, release);
+      evidence.push({ kind, subject, reason, cure, explainedBy, isAdvisory });
     }
-    const gone = await goneEndpoints(inventory, apis, mounts);
-    this.#note(this.breaks, release, gone.breaks);
-    this.#note(this.differences, release, gone.differences);
+    const { breaks, differences } = findingsOf([...evidence, ...(await removals(engine, inventory, apis, evidence))]);
+    this.#note(this.breaks, release, breaks);
+    this.#note(this.differences, release, differences);
     const cure = "Look the message up in the release's changelog. The current release does not log it.";
     this.#note(
       this.differences,
       release,
       errors.map((subject) => ({ kind: 'log', subject, reason: 'it is new', cure })),
     );
-    return failures.filter(([{ isAdvisory }]) => !isAdvisory).length;
+    return failures.filter(({ isAdvisory }) => !isAdvisory).length;
   }
 
   /** Adds what no earlier release has shown. */

@@ -113,11 +113,56 @@ export class Api {
 
   /** The endpoints of this engine that another one does not have, whatever it calls their parameters. */
   missingIn(other: Api): Route[] {
-    return [...this.routes.values()].filter(({ template, operations }) => {
-      const example = template.replace(/\{[^}]*\}/g, 'x');
+    return [...this.routes.values()].filter((route) => {
+      const [{ operations }, example] = [route, examplePath(route)];
       return operations.size > 0 && [...operations].every((one) => other.routeOf(one, example) === undefined);
     });
   }
+}
+
+/** What the handler of one path accepts. */
+export interface Handler {
+  /** The parameters of a write, with their defaults. */
+  readonly parameters: Route['parameters'];
+  supports(operation: Operation): boolean;
+  /** Whether it knows a parameter, in the body or elsewhere. */
+  accepts(parameter: string): boolean;
+}
+
+const help = z.object({ help: z.string(), openapi: z.unknown() });
+
+/**
+ * Sends a help request, which the engine routes like any other. The description of a whole engine is less reliable: it
+ * omits endpoints, and gives some the schema of another.
+ *
+ * @returns null if the engine has no such path; undefined if the response does not tell
+ */
+export async function handlerOf(engine: EngineClient, path: string): Promise<Handler | null | undefined> {
+  const encoded = requestPath(path);
+  if (encoded === undefined) return undefined;
+  try {
+    const { status, text } = await engine.answer({ method: 'GET', path: encoded, query: { help: '1' } });
+    if (status === 404) return null;
+    const found = help.parse(JSON.parse(text));
+    const routes = [...Api.from(found.openapi).routes.values()];
+    return {
+      parameters: new Map(routes.flatMap(({ parameters }) => [...parameters])),
+      supports: (one) => routes.length === 0 || routes.some(({ operations }) => operations.has(one)),
+      accepts: (parameter) => found.help.includes(`\n    ${parameter} (`),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Encodes a path, and keeps its final slash. @returns undefined if it has an empty or relative segment */
+export function requestPath(path: string): string | undefined {
+  return /(^|\/)(\/|\.\.?(\/|$))|^$/.test(path) ? undefined : path.split('/').map(encodeURIComponent).join('/');
+}
+
+/** A path that an endpoint serves. */
+export function examplePath({ template }: Route): string {
+  return template.replace(/\{[^}]*\}/g, 'x');
 }
 
 function firstSegment(path: string): string {

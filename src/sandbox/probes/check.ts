@@ -19,6 +19,7 @@ export type CheckKind =
   | 'object'
   | 'endpoint'
   | 'limit'
+  | 'client'
   | 'request';
 
 /** Something that works with the current release, and has to work with every later one. */
@@ -32,6 +33,8 @@ export interface Check {
   readonly policies?: readonly string[];
   /** Its failure is a difference that clients may not depend on, and not a break. @default false */
   readonly isAdvisory?: boolean;
+  /** Why its subject counts as not tried even if it passes: it uses a substitute. @default it uses the subject itself */
+  readonly caveat?: string | undefined;
   /**
    * Creates what it needs in the copy under the current release, and returns the trial for all releases. Both throw when
    * it does not work. No trial asks for a dynamic credential.
@@ -63,11 +66,14 @@ export interface Scope {
 /** Name of roles, users and aliases that exist only in the copy. */
 export const NAME = 'quorate-rehearsal';
 
-/** A failed trial that knows its remedy. `CLI` in it stands for `vault` or `bao`. */
+/** A failed trial that knows its remedy or its cause. */
 export class Failure extends Error {
   constructor(
     message: string,
-    readonly remedy: string,
+    /** `CLI` in it stands for `vault` or `bao`. */
+    readonly remedy: string | undefined,
+    /** Checks whose failure would explain this one, as `KIND SUBJECT`. */
+    readonly explainedBy: readonly string[] = [],
   ) {
     super(message);
   }
@@ -152,5 +158,6 @@ export async function withNewSwitches(
   throw new Failure(
     reasonOf(error),
     `Change ${paths} or the values that it expands before the upgrade. Or, right after it, turn on the new setting that allows this, with \`CLI write\` and all other settings as they are: ${some(commands)}.`,
+    error instanceof Failure ? error.explainedBy : [],
   );
 }

@@ -1,5 +1,19 @@
 import { type EngineClient, EngineError, enginePath, TRIAL_LOGINS } from '../../engine/index.js';
-import { assertSame, type Fields, NAME, strings, type Trial, withNewSwitches, withoutPath } from './check.js';
+import { hexSha256 } from '../../lib/index.js';
+import { reasonOf } from '../../schema/index.js';
+import type { Api } from './api.js';
+import {
+  assertSame,
+  Failure,
+  type Fields,
+  NAME,
+  some,
+  strings,
+  type Trial,
+  withNewSwitches,
+  withoutPath,
+} from './check.js';
+import { markerPolicy, type RuleProbe, ruleApplies } from './rules.js';
 import { aliasesOf, expanded, isTemplate, type Person, pathMatching, patternsOf } from './templates.js';
 
 /** OpenBao rejects a request with more than 1,000 strings. */
@@ -12,6 +26,21 @@ export interface Holder {
   readonly person?: Person | undefined;
 }
 
+/** A rule of a policy, for one holder. */
+interface Rule {
+  readonly policy: string;
+  readonly pattern: string;
+  /** The pattern with its templates expanded. It stays out of reports. */
+  readonly path: string;
+}
+
+/** The part of a survey that is needed here. */
+interface Namespace {
+  readonly namespace: string;
+  readonly api: Api;
+  once<T>(key: string, prepare: () => Promise<T>): Promise<T>;
+}
+
 /** Creates tokens for the entities and policies of one namespace in a copy, and asks what these tokens may do. */
 export class Identities {
   /** The entities that are tried. */
@@ -22,18 +51,16 @@ export class Identities {
   readonly policies: string[] = [];
   /** Paths of the key-value mounts. Reading there has no side effect. */
   readonly stores: string[] = [];
-  readonly #reads = new Map<string, Promise<Fields | null>>();
-  readonly #aliases = new Map<string, Promise<string>>();
-  #issuer: Promise<string> | undefined;
 
   /** @param first the current release, which alone is asked for entities and policies */
-  constructor(private readonly first: EngineClient) {}
+  constructor(
+    private readonly first: EngineClient,
+    private readonly survey: Namespace,
+  ) {}
 
   /** What the current release returns for a path; it is asked once. */
   read(path: string): Promise<Fields | null> {
-    const found = this.#reads.get(path) ?? this.first.read(path);
-    this.#reads.set(path, found);
-    return found;
+    return this.survey.once(`read ${path}`, () => this.first.read(path));
   }
 
   async person(id: string): Promise<Person | undefined> {
@@ -68,8 +95,7 @@ export class Identities {
 
   /** Returns a client that may create tokens. Call it first with the current release. */
   async issuerIn(engine: EngineClient): Promise<EngineClient> {
-    this.#issuer ??= this.#newIssuer();
-    return engine.withToken(await this.#issuer);
+    return engine.withToken(await this.survey.once('issuer', () => this.#newIssuer()));
   }
 
   /** Returns a client with a new service token, which only the copy accepts. Call it first with the current release. */
@@ -98,8 +124,8 @@ export class Identities {
   }
 
   /**
-   * The trial that a token keeps its capabilities on the paths of its policies, and that one real request with it has
-   * the same result. Failures name the patterns, never the paths that they expand to.
+   * The trial that a token keeps its capabilities on the paths of its policies, and that requests get the same result.
+   * Failures name the patterns, never the paths that they expand to.
    *
    * @param clientIn gets the token from a release
    */
@@ -107,20 +133,15 @@ export class Identities {
     holder: Holder,
     clientIn = (engine: EngineClient) => this.clientOf(engine, holder),
   ): Promise<Trial> {
+    const rules = await this.#rulesOf(holder);
     const paths = new Map<string, string>();
     const templated = new Map<string, Fields>();
-    for (const name of policiesOf(holder)) {
-      // The default policy has a check of its own.
-      const patterns = name === 'default' && holder.policies.length > 1 ? [] : await this.patterns(name);
-      const object = `sys/policies/acl/${name}`;
-      if (patterns.some(isTemplate)) templated.set(object, (await this.read(object)) ?? {});
-      for (const pattern of patterns) {
-        const path = expanded(pattern, holder.person);
-        if (path === undefined) continue;
-        paths.set(`\`${pattern}\` of policy ${name}`, pathMatching(path));
-        if (path.endsWith('/*'))
-          paths.set(`the directory of \`${pattern}\` of policy ${name}`, pathMatching(path.slice(0, -1)));
-      }
+    for (const rule of rules) {
+      const object = `sys/policies/acl/${rule.policy}`;
+      if (isTemplate(rule.pattern)) templated.set(object, (await this.read(object)) ?? {});
+      paths.set(labelOf(rule), pathMatching(rule.path));
+      if (rule.path.endsWith('/*'))
+        paths.set(`the directory of ${labelOf(rule)}`, pathMatching(rule.path.slice(0, -1)));
     }
     const stored = [...paths.values()].find((path) => this.stores.some((mount) => path.startsWith(mount)));
     const ask = async (engine: EngineClient): Promise<Fields> => {
@@ -132,10 +153,91 @@ export class Identities {
       };
     };
     const before = await ask(this.first);
-    return (engine) =>
-      ask(engine)
-        .then((now) => assertSame(before, now))
-        .catch((error: unknown) => withNewSwitches(error, engine, templated));
+    // A rule without a template is the same for everybody, so only the check of its policy sends a request for it.
+    const isPolicy = !holder.person && holder.policies.length === 1;
+    const own = rules.filter(({ pattern, policy }) => isPolicy || (isTemplate(pattern) && policy !== 'default'));
+    const applies = own.length > 0 ? await this.#keepsRules(holder, own, before) : undefined;
+    return async (engine) => {
+      let now: Fields | undefined;
+      try {
+        now = await ask(engine);
+        assertSame(before, now);
+      } catch (error) {
+        const changed = rules.filter((rule) => now?.[labelOf(rule)] !== before[labelOf(rule)]);
+        const shared = changed.some(({ pattern }) => isTemplate(pattern)) ? [] : changed.map(({ policy }) => policy);
+        const causes = this.accessChecks(holder.person, shared);
+        await withNewSwitches(new Failure(reasonOf(error), undefined, causes), engine, templated);
+      }
+      await applies?.(engine);
+    };
+  }
+
+  /** The access checks of an entity and of policies, as `KIND SUBJECT`. */
+  accessChecks(person: Person | undefined, policies: readonly string[]): string[] {
+    return [
+      ...(person ? [`identity/entity/name/${String(person.entity['name'])}`] : []),
+      ...policies.map((name) => `sys/policies/acl/${name}`),
+    ].map((path) => `access ${this.survey.namespace}${path}`);
+  }
+
+  /** Prepares requests that show which of a holder's rules an engine applies. */
+  async ruleProbe(holder: Holder): Promise<RuleProbe> {
+    const { first, survey } = this;
+    const patterns = (await this.#rulesOf(holder)).map(({ path }) => path);
+    if (patterns.length === 0) return async () => [];
+    const granted = await this.capabilities(first, await this.clientOf(first, holder), patterns.map(pathMatching));
+    const text = markerPolicy(new Map(patterns.map((pattern, at) => [pattern, granted[at] ?? []])));
+    const policy = `${NAME}-${hexSha256(text).slice(0, 16)}`;
+    await survey
+      .once(policy, () => first.policies.put(policy, text))
+      .catch((error: unknown) => {
+        throw new Error(`a policy for its requests cannot be written: ${withoutPath(error, ...patterns)}`);
+      });
+    return async (engine, queries) => {
+      const client = await this.clientOf(engine, { policies: [policy] });
+      const applied: boolean[] = [];
+      for (const query of queries) applied.push(await ruleApplies(client, survey.api, query));
+      return applied;
+    };
+  }
+
+  /** The trial that rules still apply to requests for their paths. @param granted capabilities by label of a rule */
+  async #keepsRules(holder: Holder, rules: readonly Rule[], granted: Fields): Promise<Trial> {
+    const probe = await this.ruleProbe(holder);
+    const queries = rules.map((rule) => [pathMatching(rule.path), String(granted[labelOf(rule)]).split(' ')] as const);
+    const before = await probe(this.first, queries);
+    return async (engine) => {
+      const now = await probe(engine, queries);
+      const lost = rules.filter((_, at) => before[at] && !now[at]);
+      const [rule] = lost;
+      if (!rule) return;
+      const change = /[A-Z]/.test(rule.path)
+        ? 'add the same rule with the name in lower case'
+        : 'check in the release notes whether the endpoint has moved or needs `sudo`, and correct the rule';
+      const effect = (one: Rule) => (granted[labelOf(one)] === 'deny' ? 'denies' : 'authorizes');
+      throw new Failure(
+        some(
+          lost.map((one) => `${labelOf(one)} no longer ${effect(one)} requests for its path`),
+          '; ',
+          3,
+        ),
+        `Before the upgrade, ${change}: \`CLI policy write ${rule.policy} FILE\`.`,
+        this.accessChecks(holder.person, []),
+      );
+    };
+  }
+
+  async #rulesOf(holder: Holder): Promise<Rule[]> {
+    const rules: Rule[] = [];
+    for (const policy of policiesOf(holder)) {
+      // The default policy has a check of its own.
+      if (policy === 'default' && holder.policies.length > 1) continue;
+      for (const pattern of await this.patterns(policy)) {
+        const path = expanded(pattern, holder.person);
+        if (path !== undefined) rules.push({ policy, pattern, path });
+      }
+    }
+    return rules;
   }
 
   /** Sets up the token role. @returns a token that may use it: batch tokens cannot create others */
@@ -163,10 +265,12 @@ export class Identities {
       await this.first.write('identity/entity-alias', { name, canonical_id: id, mount_accessor: accessor });
       return name;
     };
-    const alias = this.#aliases.get(id) ?? create();
-    this.#aliases.set(id, alias);
-    return alias;
+    return this.survey.once(`alias ${id}`, create);
   }
+}
+
+function labelOf({ pattern, policy }: Rule): string {
+  return `\`${pattern}\` of policy ${policy}`;
 }
 
 /** All policies that apply to a token. */

@@ -1,4 +1,4 @@
-export { Api, type Operation, type Route } from './api.js';
+export { Api, examplePath, type Handler, handlerOf, type Operation, type Route } from './api.js';
 export {
   assertSame,
   type Check,
@@ -13,6 +13,8 @@ export {
   strings,
   withoutPath,
 } from './check.js';
+export { policiesOf } from './identities.js';
 export { grantOf } from './logins.js';
-export type { Inventory } from './survey.js';
-export { pathMatching } from './templates.js';
+export { isDefault } from './objects.js';
+export type { Inventory, Survey } from './survey.js';
+export { pathMatching, unusualFirst } from './templates.js';

@@ -1,22 +1,54 @@
 import { randomUUID } from 'node:crypto';
 import type { EngineClient } from '../../engine/index.js';
-import { type Fields, must, NAME, same, type Trial } from './check.js';
+import { type Fields, must, NAME, same, some, type Trial } from './check.js';
+import { addClientCheck } from './clients.js';
 import type { Survey } from './survey.js';
 
-/** Each transit key does all that it can. */
+/** Options with which clients encrypt or sign, by type of key. Neither the key nor its output records them. */
+const FORMATS: readonly (readonly [type: RegExp, option: string, value: string])[] = [
+  [/^rsa/, 'padding_scheme', 'pkcs1v15'],
+  [/^rsa/, 'signature_algorithm', 'pkcs1v15'],
+  [/^rsa/, 'salt_length', 'hash'],
+  [/^(rsa|ecdsa)/, 'hash_algorithm', 'sha1'],
+  [/^(rsa|ecdsa)/, 'hash_algorithm', 'sha3-256'],
+  [/^ecdsa/, 'marshaling_algorithm', 'jws'],
+  [/gcm|poly1305/, 'associated_data', 'AA=='],
+];
+
+/** Each transit key does all that it can, and one key of each type does it in each format. */
 export async function probeTransit(survey: Survey, mount: string): Promise<void> {
+  const types = new Map<string, string>();
   for (const key of await survey.names('ciphertext', `${mount}keys`)) {
-    survey.add('ciphertext', `${mount}keys/${key}`, (first) => opens(first, mount, key));
+    survey.add('ciphertext', `${mount}keys/${key}`, (first) => opens(survey, first, mount, key));
+    types.set(key, String((await survey.identities.read(`${mount}keys/${key}`).catch(() => null))?.['type']));
+  }
+  for (const [type, option, value] of FORMATS) {
+    const keys = [...types].flatMap(([name, its]) => (type.test(its) ? name : []));
+    const [key] = keys;
+    if (key === undefined) continue;
+    const format = {
+      subject: `${mount} with ${option}=${value}`,
+      consequence: `what clients have encrypted or signed that way with ${some(keys)} is no longer accepted`,
+      fix: `Before the upgrade, rewrap such ciphertexts or sign again, without ${option}. \`quorate rehearse --audit-log FILE\` lists the clients that send a removed parameter.`,
+    };
+    addClientCheck(survey, format, (first) => opens(survey, first, mount, key, { [option]: value }));
   }
 }
 
 /** What the current release has encrypted, signed or authenticated, later ones have to open or verify, and do again. */
-async function opens(first: EngineClient, mount: string, key: string): Promise<Trial> {
+async function opens(
+  survey: Survey,
+  first: EngineClient,
+  mount: string,
+  key: string,
+  format: Fields = {},
+): Promise<Trial> {
   const { supports_encryption, supports_signing, derived, convergent_encryption } =
-    (await first.read(`${mount}keys/${key}`)) ?? {};
+    (await survey.identities.read(`${mount}keys/${key}`)) ?? {};
   const input = Buffer.from(randomUUID()).toString('base64');
   const ask = async (engine: EngineClient, verb: string, body: Fields) =>
-    (await engine.write(`${mount}${verb}/${key}`, { ...body, ...(derived ? { context: input } : {}) })).data ?? {};
+    (await engine.write(`${mount}${verb}/${key}`, { ...body, ...format, ...(derived ? { context: input } : {}) }))
+      .data ?? {};
   const produce = async (engine: EngineClient): Promise<Fields> => ({
     ...(supports_encryption ? await ask(engine, 'encrypt', { plaintext: input }) : {}),
     ...(supports_signing ? await ask(engine, 'sign', { input }) : {}),

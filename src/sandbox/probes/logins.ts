@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type KeyPairKeyObjectResult, randomUUID, sign } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject, type KeyPairKeyObjectResult, randomUUID, sign } from 'node:crypto';
 import { selfSigned } from '../../custody/index.js';
 import { type EngineClient, type LogicalAnswer, type Mount, TRIAL_LOGINS } from '../../engine/index.js';
 import { type Fields, fields, must, NAME, same, strings } from './check.js';
@@ -11,6 +11,8 @@ interface Role {
   readonly survey: Survey;
   /** For example `auth/approle/`. */
   readonly mount: string;
+  /** Of the auth method. */
+  readonly type: string;
   readonly name: string;
   readonly path: string;
   readonly settings: Fields;
@@ -59,7 +61,8 @@ export async function probeLogins(survey: Survey, mount: string, { type, accesso
       const policies = settings['token_no_default_policy'] === true ? own : [...own, 'default'];
       known.set(name, own);
       if (own.length > 1) survey.add('access', path, () => survey.identities.keepsAccess({ policies }), { policies });
-      const prepare = LOGINS[type.replace(/^ns_/, '')]?.({ survey, mount, name, path, settings });
+      const role = { survey, mount, type, name, path, settings };
+      const prepare = LOGINS[type.replace(/^ns_/, '')]?.(role);
       if (typeof prepare !== 'function') {
         survey.skip(
           'role',
@@ -70,11 +73,36 @@ export async function probeLogins(survey: Survey, mount: string, { type, accesso
       }
       const trial = async (first: EngineClient) => {
         const login = await prepare(first);
-        return await same(first, async (engine) => grantOf(await login(engine)));
+        return await same(first, async (engine) => {
+          const response = await login(engine);
+          return { ...grantOf(response), ...(await batchTokenUse(engine, response)) };
+        });
       };
-      survey.add('role', path, trial, { policies });
+      survey.add('role', path, trial, { policies, caveat: await caveatOf(role) });
     }
   }
+}
+
+/** Why the login of a role in the copy does not show that its clients can log in. */
+async function caveatOf({ survey, mount, type, name }: Role): Promise<string | undefined> {
+  if (
+    type === 'cert' &&
+    survey.scope.ownLogins?.get(`${survey.namespace}${mount}login`.toLowerCase())?.['name'] !== name
+  ) {
+    return 'a login needs a client certificate; only a copy of the role with another CA was tried';
+  }
+  if (LOGINS[type] === jwt && keysOf(await survey.identities.read(`${mount}config`).catch(() => null)).length === 0) {
+    return 'its signing keys come from a server outside the sandbox; only a copy of the role with another key was tried';
+  }
+  return undefined;
+}
+
+/** A batch token grows with its policies and metadata, so a release may issue one that it does not accept. */
+async function batchTokenUse(engine: EngineClient, { auth }: LogicalAnswer): Promise<Fields> {
+  if (auth?.['token_type'] !== 'batch') return {};
+  const token = String(auth['client_token']);
+  const { status } = await engine.withToken(token).answer({ method: 'GET', path: 'auth/token/lookup-self' });
+  return { 'the status of a request with its batch token': status };
 }
 
 /** What a client can rely on in the response to a login. */
@@ -120,23 +148,44 @@ function userpass({ survey, mount, name, path }: Role) {
 
 let signer: KeyPairKeyObjectResult | undefined;
 
-/** The copy is made to trust one more key, which signs the claims that the role is bound to. */
-function jwt({ survey, mount, name, settings }: Role) {
+function keysOf(config: Fields | null): string[] {
+  return strings(config?.['jwt_validation_pubkeys']);
+}
+
+/**
+ * Has the copy trust one more key. An auth method has only one source of keys, so one that fetches them gets a
+ * substitute, and keeps its own configuration for the comparison.
+ *
+ * @returns the auth method that trusts the key
+ */
+async function trustKey({ survey: { engine }, mount, type }: Role, config: Fields, key: KeyObject): Promise<string> {
+  const [keys, algorithms] = [keysOf(config), strings(config['jwt_supported_algs'])];
+  const trust = {
+    jwt_validation_pubkeys: [...keys, key.export({ type: 'spki', format: 'pem' })],
+    jwt_supported_algs: algorithms.length > 0 ? [...algorithms, 'RS256'] : [],
+  };
+  if (keys.length > 0) {
+    await engine.write(`${mount}config`, { ...config, ...trust });
+    return mount;
+  }
+  const substitute = `${NAME}-${randomUUID()}`;
+  await engine.auth.enable(substitute, { type });
+  await engine.write(`auth/${substitute}/config`, { bound_issuer: config['bound_issuer'], ...trust });
+  return `auth/${substitute}/`;
+}
+
+/** A key of our own signs the claims that the role is bound to. */
+function jwt(role: Role) {
+  const { survey, name, settings } = role;
   if (settings['role_type'] !== 'jwt')
     return 'an OIDC login needs a browser and the provider; only its policies were tried';
   return async (first: EngineClient): Promise<Login> => {
     signer ??= generateKeyPairSync('rsa', { modulusLength: 2048 });
     const { publicKey, privateKey } = signer;
-    const { jwt_validation_pubkeys, jwt_supported_algs, bound_issuer, default_role } =
-      (await survey.identities.read(`${mount}config`)) ?? {};
-    const algorithms = strings(jwt_supported_algs);
-    await first.write(`${mount}config`, {
-      jwt_validation_pubkeys: [...strings(jwt_validation_pubkeys), publicKey.export({ type: 'spki', format: 'pem' })],
-      jwt_supported_algs: algorithms.length > 0 ? [...algorithms, 'RS256'] : [],
-      bound_issuer,
-      default_role,
-    });
-    const claims = claimsFor(settings, bound_issuer, name);
+    const config = (await survey.identities.read(`${role.mount}config`)) ?? {};
+    const mount = await survey.once(`key of ${role.mount}`, () => trustKey(role, config, publicKey));
+    if (mount !== role.mount) await first.write(`${mount}role/${name}`, settings);
+    const claims = claimsFor(settings, config['bound_issuer'], name);
     return (engine) => {
       const now = Math.floor(Date.now() / 1000);
       const signed = [

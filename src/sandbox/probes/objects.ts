@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type EngineClient, enginePath } from '../../engine/index.js';
-import type { Route } from './api.js';
-import { type Fields, must, same, some, spread, type Trial, withoutPath } from './check.js';
+import { handlerOf, type Route } from './api.js';
+import { Failure, type Fields, must, same, some, spread, type Trial, withoutPath } from './check.js';
 import type { Survey } from './survey.js';
 
-/** How many objects of one list are read and written back. */
-const MOST_OBJECTS = 50;
+/** How many objects of one list are written back. */
+const MOST_WRITTEN = 50;
+/** How many objects of one list of a mount are compared, as a multiple of the scope's sample. Reading is cheap. */
+const COMPARED = 10;
 /** A write may wait for a server that the sandbox cannot reach. */
 const WRITE_MS = 30_000;
 /** Settings that exist once. Other paths that can be read and written may be actions, such as a login callback. */
@@ -19,7 +21,7 @@ const CREDENTIALS = /^identity\/oidc\/client\//;
 
 /** Each object that the engine's description shows in a mount keeps its settings, and can be written back. */
 export async function probeObjects(survey: Survey, mount: string): Promise<void> {
-  const { api, engine, scope } = survey;
+  const { api, scope } = survey;
   for (const route of api.below(mount)) {
     const { template, operations } = route;
     const isLeftOut = REPEATED.test(template) || (mount === 'sys/' && !SYSTEM.test(template));
@@ -29,51 +31,107 @@ export async function probeObjects(survey: Survey, mount: string): Promise<void>
     const [, parent] = /^([^{]+)\/\{(?!path\})\w+\}$/.exec(template) ?? [];
     const list = parent && [parent, `${parent}s`].find((path) => api.routes.get(path)?.operations.has('list'));
     if (!list) continue;
-    const names = (await engine.list(list).catch(() => [])).filter((name) => !name.endsWith('/'));
-    const chosen = spread(names, Math.min(MOST_OBJECTS, scope.most));
-    if (chosen.length < names.length) survey.sampled(list, `${chosen.length} of ${names.length} read and written back`);
+    const names = await survey.objectsIn(list).catch(() => []);
+    const chosen = spread(
+      names,
+      /^(identity\/(entity|group)|sys\/policies)/.test(list) ? MOST_WRITTEN : COMPARED * scope.most,
+    );
+    const written = new Set(spread(chosen, MOST_WRITTEN));
+    if (written.size < names.length) {
+      survey.sampled(list, `${chosen.length} of ${names.length} compared, and ${written.size} written back`);
+    }
     // Engines maintain their own policies.
     const own = /^sys\/policies\/acl\/(root|default|default-ceiling)$/;
-    for (const path of chosen.map((name) => `${parent}/${name}`)) if (!own.test(path)) probeObject(survey, path, route);
+    for (const name of chosen) {
+      if (!own.test(`${parent}/${name}`)) probeObject(survey, `${parent}/${name}`, route, written.has(name));
+    }
   }
 }
 
-export function probeObject(survey: Survey, path: string, route: Route | undefined): void {
+export function probeObject(survey: Survey, path: string, route: Route | undefined, writes = true): void {
   if (!route) return;
+  const { template } = route;
   const policies = /^sys\/policies\/acl\/(.+)/.exec(path)?.slice(1) ?? [];
-  survey.add('object', path, (first) => roundTrip(first, path, route), { policies });
+  const prepare = async (first: EngineClient) => {
+    const original = await first.read(path).catch(() => null);
+    if (original === null) return null;
+    const handler = await survey.once(`handler ${template}`, () => handlerOf(first, path));
+    const parameters = handler?.parameters.size ? handler.parameters : route.parameters;
+    // Some settings of a transit key are read with it, and written at a path below it.
+    const defaults = new Map([...(survey.api.routes.get(`${template}/config`)?.parameters ?? []), ...parameters]);
+    // This is an option of the write, which only some releases return.
+    defaults.delete('verify_connection');
+    const unverified = parameters.has('verify_connection') && { verify_connection: false };
+    const body = writes ? { ...settingsIn(original, parameters), ...unverified } : undefined;
+    return await keepsSettings(first, path, { original: settingsIn(original, defaults), defaults, body });
+  };
+  survey.add('object', path, prepare, { policies });
 }
 
-/** Only settings are compared, that is what a write accepts. The rest are timestamps, counters and derived values. */
-async function roundTrip(first: EngineClient, path: string, { parameters }: Route): Promise<Trial | null> {
-  const settingsIn = (data: Fields | null) =>
-    Object.fromEntries(Object.entries(data ?? {}).filter(([name, value]) => parameters.has(name) && value !== null));
-  const found = await first.read(path).catch(() => null);
-  if (found === null) return null;
-  const body = { ...settingsIn(found), ...(parameters.has('verify_connection') && { verify_connection: false }) };
-  const write = (engine: EngineClient) => engine.write(path, body, { deadlineMs: WRITE_MS });
-  // Some objects cannot be written as they are read, for example without their password. They are only compared.
-  const isWritable = await write(first).then(
-    () => true,
-    () => false,
+/** Settings are what a write accepts. The rest are timestamps, counters and derived values. */
+function settingsIn(data: Fields | null, parameters: Route['parameters']): Fields {
+  return Object.fromEntries(
+    Object.entries(data ?? {}).filter(([name, value]) => parameters.has(name) && value !== null),
   );
-  const before = settingsIn(await first.read(path));
+}
+
+/** An object under the current release. */
+interface Settings {
+  /** Before it was written back. */
+  readonly original: Fields;
+  readonly defaults: Route['parameters'];
+  /** What is written back, if anything. */
+  readonly body: Fields | undefined;
+}
+
+async function keepsSettings(
+  first: EngineClient,
+  path: string,
+  { original, defaults, body }: Settings,
+): Promise<Trial> {
+  /** @returns the parameters that the engine ignored */
+  const write = async (engine: EngineClient) => {
+    const { warnings } = await engine.write(path, body ?? {}, { deadlineMs: WRITE_MS });
+    return /unrecognized parameters: \[(.*?)\]/.exec(String(warnings))?.[1]?.split(' ') ?? [];
+  };
+  // Some objects cannot be written as they are read, for example without their password. They are only compared.
+  const ignoredBefore = body && (await write(first).catch(() => undefined));
+  const before = body ? settingsIn(await first.read(path), defaults) : original;
+  const inUse = Object.keys(original).filter((name) => !isDefault(original[name], defaults.get(name)));
   return async (engine) => {
     const now = await engine.read(path);
-    must(now, 'it is gone');
-    const changes = Object.entries(before).flatMap(([name, value]) => {
-      const next = now?.[name];
-      if (isDeepStrictEqual(comparable(value), comparable(next))) return [];
-      if (next !== undefined) return [`${name} ${changeOf(name, value, next)}`];
-      // A setting that was never changed from its default is not in use.
-      return isDefault(value, parameters.get(name)) ? [] : [`its setting ${name} is gone`];
-    });
+    if (now === null) throw new Error('it is gone');
+    const changes = Object.entries(before)
+      .filter(([name, value]) => name in now && !isDeepStrictEqual(comparable(value), comparable(now[name])))
+      .map(([name, value]) => `${name} ${changeOf(name, value, now[name])}`);
+    const dropped = inUse.filter((name) => name in before && !(name in now));
+    if (dropped.length > 0) {
+      const fallbacks = Object.keys(now)
+        .filter((name) => defaults.has(name) && !(name in before) && typeof now[name] === 'number')
+        .map((name) => fallbackOf(name, now[name]));
+      throw unsupported(dropped, 'drops', [...fallbacks, ...changes]);
+    }
     must(changes.length === 0, some(changes, '; '));
-    if (!isWritable) return;
-    await write(engine).catch((error: unknown) => {
+    if (!ignoredBefore) return;
+    const ignoredNow = await write(engine).catch((error: unknown) => {
       throw new Error(`it cannot be written back: ${withoutPath(error)}`);
     });
+    const ignored = inUse.filter((name) => ignoredNow.includes(name) && !ignoredBefore.includes(name));
+    if (ignored.length > 0) throw unsupported(ignored, 'ignores', []);
   };
+}
+
+function fallbackOf(name: string, value: unknown): string {
+  const effect = name === 'rotation_period' && value === 0 ? ', so the credential is always due for rotation' : '';
+  return `it runs with ${name} = ${value} instead${effect}`;
+}
+
+function unsupported(settings: readonly string[], verb: string, effects: readonly string[]): Failure {
+  const names = settings.join(', ');
+  return new Failure(
+    some([`the release ${verb} its ${settings.length === 1 ? 'setting' : 'settings'} ${names}`, ...effects], '; '),
+    `Do not upgrade yet: from its first start, the release acts as if ${names} had never been set. Switch to settings that both releases have, with \`CLI write\`, and rehearse again.`,
+  );
 }
 
 /** Releases differ in how they write nothing, and in the order of sets. */
@@ -84,7 +142,9 @@ function comparable(value: unknown): unknown {
 
 const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
-function isDefault(value: unknown, standard: unknown): boolean {
+/** Whether a value is the default of its setting, or empty: objects that are older than a setting have no value for it. */
+export function isDefault(value: unknown, standard: unknown): boolean {
+  if (comparable(value) === undefined) return !(value === false && standard === true);
   const plain = (one: unknown) => {
     const parts = /^(\d+[smh])+$/.test(String(one)) ? [...String(one).matchAll(/(\d+)([smh])/g)] : undefined;
     return String(parts?.reduce((sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0), 0) ?? one);

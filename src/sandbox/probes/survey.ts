@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type EngineClient, enginePath, type LogicalAnswer } from '../../engine/index.js';
 import { Api } from './api.js';
 import { type Check, type CheckKind, type Fields, reasonForReport, type Scope, spread } from './check.js';
@@ -22,6 +23,7 @@ export interface Inventory {
 export class Survey {
   api = Api.NONE;
   readonly identities: Identities;
+  readonly #shared = new Map<string, Promise<unknown>>();
 
   constructor(
     readonly inventory: Inventory,
@@ -29,14 +31,14 @@ export class Survey {
     readonly namespace: string,
     readonly scope: Scope,
   ) {
-    this.identities = new Identities(engine);
+    this.identities = new Identities(engine, this);
   }
 
   add(
     kind: CheckKind,
     subject: string,
     prepare: Check['prepare'],
-    { policies = [], ...more }: Pick<Check, 'plugin' | 'policies' | 'isAdvisory'> = {},
+    { policies = [], ...more }: Pick<Check, 'plugin' | 'policies' | 'isAdvisory' | 'caveat'> = {},
   ): void {
     const { namespace } = this;
     this.inventory.checks.push({
@@ -72,14 +74,31 @@ export class Survey {
     });
   }
 
+  /** Runs a preparation that several checks share only once. */
+  once<T>(key: string, prepare: () => Promise<T>): Promise<T> {
+    if (!this.#shared.has(key)) this.#shared.set(key, prepare());
+    return this.#shared.get(key) as Promise<T>;
+  }
+
+  /** The names in a list, each of another object. */
+  async objectsIn(list: string): Promise<string[]> {
+    // Transit lists the directory of its wrapping key among the keys.
+    const names = new Set((await this.engine.list(list)).filter((name) => !name.endsWith('/')));
+    // Setting the password of `Bob` leaves an entry of that name, although every request for it is served from `bob`.
+    const read = (name: string) => this.engine.read(`${list}/${name}`).catch(() => name);
+    for (const name of /^auth\/.+\/users$/.test(list) ? names : []) {
+      const lower = name.toLowerCase();
+      if (name !== lower && isDeepStrictEqual(await read(name), await read(lower))) names.delete(name);
+    }
+    return [...names];
+  }
+
   /** The names in a list of roles or keys, as far as they are to be tried. The others are recorded as skipped. */
   async names(kind: CheckKind, list: string): Promise<readonly string[]> {
-    const listed = await this.engine.list(list).catch((error: unknown) => {
+    const all = await this.objectsIn(list).catch((error: unknown) => {
       this.skip(kind, list, `it cannot be listed: ${reasonForReport(error)}`);
       return [];
     });
-    // Transit lists the directory of its wrapping key among the keys.
-    const all = listed.filter((name) => !name.endsWith('/'));
     const chosen = new Set(spread(all, this.scope.most));
     for (const name of all) {
       if (!chosen.has(name)) this.skip(kind, `${list}/${name}`, `it is not in the sample of ${chosen.size}`);

@@ -80,14 +80,18 @@ describe.runIf(hasVault('1.19.0'))('a Vault 1.19 whose clients rely on what late
       'configuration vault.hcl',
       'endpoint sys/revoke-prefix/{prefix}',
       'object transit/keys/digests',
-      'request read kv/{path}',
       'request update sys/revoke',
       'role issuing/roles/own',
       'role pki/roles/mesh',
       'role ssh/roles/own',
       'secret secret/',
     ]);
-    expect(report.breaks[0]).toMatchObject({ subject: 'read kv/{path}', requests: 3, clients: ['userpass-lee'] });
+    expect(report.breaks[0]).toMatchObject({
+      subject: 'identity/entity/name/lee',
+      related: [{ subject: 'read kv/{path}' }],
+      requests: 3,
+      clients: ['userpass-lee'],
+    });
     expect(report.samples).toEqual([expect.stringMatching(/^`secret\/`: 200 of 401 secrets, and the \d+ largest/)]);
     expect(report.differences).toContainEqual(
       expect.objectContaining({ kind: 'log', subject: expect.stringContaining('jsonx') }),

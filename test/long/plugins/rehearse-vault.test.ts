@@ -115,7 +115,7 @@ describe.runIf(hasVault('1.19.0'))('a rehearsal of Vault 1.19 that somebody else
     const { exitCode, stdout, all } = await laptop.rehearse([...args, ...vaults]);
     expect(exitCode, all).toBe(0);
     expect(stdout).toMatch(
-      /openbao@2\.7\.2 .* \d+ passed\n.*\nThe upgrade from vault@1\.19\.0 to openbao@2\.7\.2 works; 3 of 3 roles and keys tried/s,
+      /openbao@2\.7\.2 .* \d+ passed\n.*\nNo break found in the upgrade from vault@1\.19\.0 to openbao@2\.7\.2; 3 of 3 roles and keys tried/s,
     );
     expect(stdout).toContain('Give a copy of it with --changelog FILE');
   });

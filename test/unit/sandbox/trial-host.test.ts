@@ -30,7 +30,10 @@ vi.mock('../../../src/sandbox/cluster-copy.js', () => ({
       if (!host) await reach('seal');
       onInitialized?.();
       world.ranOn.push(host?.machine ?? 'here');
-      return { asAdmin: () => reach('checks').then(() => ({ failing: [] })), close: async () => undefined };
+      return {
+        asAdmin: () => reach('checks').then(() => ({ failing: [], untried: () => [] })),
+        close: async () => undefined,
+      };
     },
   },
 }));

@@ -38,9 +38,9 @@ test('names of a cluster and texts of a changelog bring no markup into a report'
   expect(asMarkdown(rehearsalDocument(report)).match(/\\<img src=x\\> \\\[link\\\]/g)).toHaveLength(4);
 });
 
-test('a green verdict begins with what could not be tried, and says how much it covers', () => {
+test('a green verdict claims only what was tried, and names what was not', () => {
   const untried = [{ kind: 'role', subject: 'database/roles/app', reason: 'it needs a server' }] as const;
   expect(rehearsalDocument({ ...report, verdict: 'works', breaks: [], untried }).headline).toBe(
-    '1 thing in use could not be tried. Otherwise the upgrade from vault@1.19.0 to vault@1.21.4 works; 2 of 3 roles and keys tried',
+    'No break found in the upgrade from vault@1.19.0 to vault@1.21.4; 2 of 3 roles and keys tried. Not tried: database/roles/app',
   );
 });

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { type Evidence, findingsOf } from '../../../../src/operations/rehearse/report.js';
+
+const found = (kind: Evidence['kind'], subject: string, more: Partial<Evidence> = {}): Evidence => ({
+  kind,
+  subject,
+  reason: 'it fails',
+  cure: 'Fix it.',
+  ...more,
+});
+
+test('a missing plugin is one break, with the requests and clients of everything in its mount', () => {
+  const { breaks } = findingsOf([
+    found('request', 'update auth/ldap/login/{name}', { requests: 1, clients: ['rare'] }),
+    found('request', 'update auth/ldap/login/{name}', { requests: 9, clients: ['busy'] }),
+    found('object', 'sys/auth/ldap/tune'),
+    found('mount', 'auth/ldap/'),
+    found('object', 'auth/ldap2/config'),
+  ]);
+  expect(breaks).toMatchObject([
+    { kind: 'mount', requests: 10, clients: ['busy', 'rare'], related: [{ kind: 'request' }, { kind: 'object' }] },
+    { subject: 'auth/ldap2/config' },
+  ]);
+});
+
+test('a symptom follows its causes to the first one, and stays a break of its own if none occurs', () => {
+  const { breaks, differences } = findingsOf([
+    found('request', 'read kv/{path}', { explainedBy: ['access kim'] }),
+    found('request', 'read kv/{path}', { explainedBy: ['access lee'] }),
+    found('access', 'kim', { explainedBy: ['access kim', 'policy staff'] }),
+    found('policy', 'staff'),
+    found('client', 'header', { isAdvisory: true }),
+  ]);
+  expect(breaks.map(({ subject, related }) => [subject, related?.length])).toEqual([
+    ['staff', 2],
+    ['read kv/{path}', undefined],
+  ]);
+  expect(differences).toEqual([found('client', 'header')]);
+});
