@@ -3,7 +3,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { sha256Of } from '../../lib/index.js';
+import { proxyOptions, sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { program } from './program.js';
 
@@ -60,7 +60,10 @@ async function fetchInto(path: string, architecture: Architecture, signal?: Abor
   try {
     const cancel = signal ? { signal } : {};
     const pack = ['pack', `${name}@${version}`, '--loglevel=error', `--pack-destination=${draft}`];
-    await program('npm', pack, cancel).catch((error: unknown) => {
+    // npm rejects a proxy without a scheme.
+    const { httpProxy, httpsProxy } = proxyOptions();
+    const env = { http_proxy: httpProxy, HTTP_PROXY: httpProxy, https_proxy: httpsProxy, HTTPS_PROXY: httpsProxy };
+    await program('npm', pack, { ...cancel, env }).catch((error: unknown) => {
       throw signal?.aborted || error instanceof QuorateError ? error : npmFailure(`${name}@${version}`, error);
     });
     const archive = join(draft, `${name}-${version}.tgz`);
@@ -76,7 +79,7 @@ function npmFailure(release: string, cause: unknown): QuorateError {
   return new QuorateError(
     'QRT-NODE-RUNTIME',
     `npm could not download ${release}, the Node.js runtime of the agents: ${reasonOf(cause)}`,
-    `Try \`npm view ${release}\`. Check npm's \`registry\`, its login and HTTPS_PROXY, which npm needs with \`http://\`. For a private CA, set NODE_EXTRA_CA_CERTS or npm's \`cafile\`.`,
+    `Try \`npm view ${release}\`. Check npm's \`registry\`, its login and HTTPS_PROXY. For a private CA, set NODE_EXTRA_CA_CERTS or npm's \`cafile\`.`,
     { cause },
   );
 }

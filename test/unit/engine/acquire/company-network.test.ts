@@ -30,6 +30,17 @@ async function untrustedSite(): Promise<string> {
   return `https://127.0.0.1:${await listening(createTlsServer({ cert, key }))}`;
 }
 
+async function proxyTo(sitePort: number) {
+  const proxy = { port: 0, tunnels: 0 };
+  const server = createServer().on('connect', (_, client) => {
+    proxy.tunnels += 1;
+    const site = connect(sitePort, '127.0.0.1', () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
+    pipeline(site, client, site, () => undefined);
+  });
+  proxy.port = await listening(server);
+  return proxy;
+}
+
 async function download(url: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const http = await openHttp(env);
   return String(await http.bytes(url, undefined).finally(() => http.close()));
@@ -53,15 +64,10 @@ test.each(['127.0.0.1', 'localhost', 'me:pass@127.0.0.1', ' http://127.0.0.1'])(
   'the proxy %j is used',
   async (host) => {
     const site = await listening(createServer((_, response) => response.end('here')));
-    let tunnels = 0;
-    const proxy = createServer().on('connect', (_, client) => {
-      tunnels += 1;
-      const server = connect(site, '127.0.0.1', () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
-      pipeline(server, client, server, () => undefined);
-    });
-    const value = `${host}:${await listening(proxy)}`;
+    const proxy = await proxyTo(site);
+    const value = `${host}:${proxy.port}`;
     expect(await download(`http://127.0.0.1:${site}`, { http_proxy: value, HTTPS_PROXY: value })).toBe('here');
-    expect(tunnels).toBe(1);
+    expect(proxy.tunnels).toBe(1);
   },
 );
 
@@ -74,14 +80,21 @@ test('an invalid proxy is named without its password, and the next source is tri
   expect(failure).not.toContain('hunter2');
 });
 
-test('a failing npm gives its reason, also under `npm run --silent`', async () => {
+test('npm uses a proxy without a scheme, and gives the reason of a failure, also under `npm run --silent`', async () => {
   const cache = await temporaryDir();
+  const registry = await untrustedSite();
+  const proxy = await proxyTo(Number(new URL(registry).port));
+  vi.stubEnv('HTTPS_PROXY', `127.0.0.1:${proxy.port}`);
   const settings = {
-    registry: await untrustedSite(),
+    registry,
     cache,
     loglevel: 'silent',
     fetch_retries: '0',
-    noproxy: '127.0.0.1',
+    userconfig: `${cache}/user`,
+    globalconfig: `${cache}/global`,
+    noproxy: undefined,
+    proxy: undefined,
+    https_proxy: undefined,
     update_notifier: 'false',
   };
   for (const [name, value] of Object.entries(settings))
@@ -91,4 +104,5 @@ test('a failing npm gives its reason, also under `npm run --silent`', async () =
     message: expect.stringContaining('SELF_SIGNED'),
     fix: expect.stringContaining('NODE_EXTRA_CA_CERTS'),
   });
+  expect(proxy.tunnels).toBeGreaterThan(0);
 });
