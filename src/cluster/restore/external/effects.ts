@@ -137,10 +137,10 @@ const RULES: readonly Rule[] = [
   {
     kind: 'revoked-logins',
     applies: isAuth,
-    key: /^(?:lease:|secret_id\/)/,
+    key: /^(?:lease:|secret_id\/|(?:user|cert|role)\/(.+))/,
     changes: ['removed'],
-    message: 'tokens and secret IDs that ended since the snapshot become valid again, unless they have expired',
-    fix: () => 'Repeat the revocations that the audit log shows.',
+    message: 'tokens, secret IDs, users and roles that were removed since the snapshot work again, unless expired',
+    fix: () => 'Repeat the revocations and deletions that the audit log shows.',
   },
   {
     kind: 'login-credentials',
