@@ -91,11 +91,13 @@ export async function observeWithSettings(
   let namespaces: readonly SealableNamespace[] = [];
   const observed = await withObservation(environment, async (access, spec, opState) => {
     const observation = await observeWithRetry(access, spec, opState, progress);
-    const readingUrls = readPublishedUrls(access.logins, observation, 'quick');
     const check = new SettingsCheck(access, spec, 'configure', scope);
-    const differences = await check.differences(observation);
-    namespaces = await sealableNamespaces(access, observation);
-    urls = await readingUrls;
+    const [differences, ...others] = await Promise.all([
+      check.differences(observation),
+      sealableNamespaces(access, observation),
+      readPublishedUrls(access.logins, observation, 'quick'),
+    ]);
+    [namespaces, urls] = others;
     const { cluster } = observation.observed;
     const refused = cluster && check.refusal && { cluster: { loginFailure: check.refusal, ...cluster } };
     return { ...observation, observed: { ...observation.observed, ...refused, differences } };

@@ -39,7 +39,11 @@ export async function renewalSettings(spec: ClusterSpec, signer: Signer): Promis
 
 const mount: Setting = {
   what: `issuer ${RENEWAL_MOUNT}`,
-  differs: async (engine) => ((await engine.mounts.list())[`${RENEWAL_MOUNT}/`] ? null : 'is not mounted'),
+  differs: async (engine) => {
+    // The mount table may be long, and the issuer's certificate shows the mount just as well.
+    if (await issuerOf(engine).catch(() => null)) return null;
+    return (await engine.mounts.list())[`${RENEWAL_MOUNT}/`] ? null : 'is not mounted';
+  },
   mend: (engine) =>
     engine.mounts.enable(RENEWAL_MOUNT, {
       type: 'pki',
