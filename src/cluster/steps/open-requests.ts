@@ -11,12 +11,16 @@ type Context = Pick<StepContext, 'spec' | 'signal' | 'progress'>;
 const FIRST_PAUSE_MS = 100;
 const PAUSE_MS = 500;
 const ANSWER_MS = 30_000;
+/** A plugin that hangs at its start also blocks the lists of mounts. */
+const LISTING = { deadlineMs: 2_000 };
+/** Has the engine store an answer for a second, and involves no mount of the user's. */
+const WRITE = { method: 'GET', path: 'auth/token/lookup-self', wrapFor: '1s' } as const;
 
 /** Time is counted in rounds of one pause and one write, so that a slow leader gets as much longer as it is slower. */
 const ROUNDS = { longRunning: 3, stuck: 10, wait: 20 };
 
-/** The listing itself, and subscriptions to events, for which the engine does not wait. */
-const HARMLESS = /(^|\/)sys\/(in-flight-req|events\/subscribe)/;
+/** This check's own listings, and subscriptions to events, for which the engine does not wait. */
+const HARMLESS = /(^|\/)sys\/(in-flight-req$|mounts$|auth$|events\/subscribe)/;
 /** Only logins reach another service without a token. */
 const LOGIN = /(^|\/)auth\//;
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -46,7 +50,7 @@ export async function awaitOpenRequests(context: Context, leader: string, engine
     if (isOver && !isSnapshot) throw busy(leader, await describe(engine, awaited));
     if (round === ROUNDS.longRunning) progress(`waiting for ${leader} to finish ${await describe(engine, awaited)}`);
     await time.sleep(round === 0 ? FIRST_PAUSE_MS : PAUSE_MS * slowness, signal);
-    if (round > 0 && !isOver) await engine.writeThrough(limits).catch(() => undefined);
+    if (round > 0 && !isOver) await engine.answer(WRITE, limits).catch(() => undefined);
   }
 }
 
@@ -67,11 +71,11 @@ function ifUnlisted({ spec }: Context, leader: string): (error: unknown) => read
 /** Names mounts and clients. The rest of a path may be confidential. */
 async function describe(engine: EngineClient, requests: readonly OpenRequest[]): Promise<string> {
   const [secrets, auth] = await Promise.all([
-    engine.mounts.list().then(Object.keys, () => []),
-    engine.auth.list().then(Object.keys, () => []),
+    engine.mounts.list(LISTING).then(Object.keys, () => []),
+    engine.auth.list(LISTING).then(Object.keys, () => []),
   ]);
   const mounts = [...secrets, ...auth.map((path) => `auth/${path}`)].filter((path) => path !== 'sys/');
-  // Two segments name an endpoint of `sys/`, or a mount in a namespace.
+  // Two segments name an endpoint of `sys/`, or a mount that is not listed.
   const names = requests.map(({ path }) => mounts.find((one) => path.startsWith(one)) ?? path.split('/', 2).join('/'));
   const count = requests.length === 1 ? 'a request' : `${requests.length} requests`;
   return visible(`${count} to ${firstOf(names)} from ${firstOf(requests.map(({ client }) => client))}`);

@@ -26,7 +26,7 @@ export async function assertSecretsSaved(context: Context): Promise<void> {
     .snapshot({ deadlineMs: SNAPSHOT_MS, signal })
     .then((archive) => verifyArchive(archive))
     .finally(() => clearTimeout(timer));
-  refuseUnsaved(context, unreadable, await pathsOf(engine));
+  await assertSavedIn(context, { unreadable });
 }
 
 /** The same where a snapshot has just been taken. */
@@ -52,7 +52,6 @@ async function pathsOf(engine: EngineClient): Promise<Paths> {
 }
 
 function refuseUnsaved({ spec }: Context, found: readonly StoredEngine[], paths: Paths): void {
-  if (found.length === 0) return;
   const names = found.map(({ namespace, mount }) => {
     const path = paths.get(mount);
     return path ?? (namespace === null ? `the engine ${mount}` : `the engine ${mount} of the namespace ${namespace}`);

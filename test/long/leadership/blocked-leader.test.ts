@@ -61,12 +61,11 @@ describe.runIf(HAS_POSTGRES).each([
     const script = `#!/bin/sh\nwhile [ -e ${dir}/hang ]; do sleep 1; done\n`;
     writeFileSync(`${dir}/plugin`, script, { mode: 0o755 });
     const sha256 = createHash('sha256').update(script).digest('hex');
+    const options = `{ logLevel: process.env['LEVEL'], auditDevices: { collector: { address: 'unix://${dir}/audit' } } }`;
     const props = {
-      engine: engineOf(engine),
+      engine: engineOf(engine).replace(/\)$/, `, ${options})`),
       seal: `Seal.${seal}()`,
       image: JSON.stringify({ plugins: [{ type: 'database', name: 'hung', path: `${dir}/plugin`, sha256 }] }),
-      auditDevices: `{ collector: { address: 'unix://${dir}/audit' } }`,
-      logLevel: "process.env['LEVEL']",
     };
     lab = Lab.create({ label: 'blocked', main: (environment) => mainOf([{ environment }], props) });
     access = new LabAccess(lab);
@@ -97,7 +96,7 @@ describe.runIf(HAS_POSTGRES).each([
     onTestFinished(() => rmSync(`${dir}/hang`));
     await keepOpen(admin, 'team/orders/creds/app');
     await keepOpen(admin, 'external/config/db', { plugin_name: 'hung' });
-    expect((await stepDown()).text).toMatch(/QRT-LEADER-BUSY.* 2 requests to external\/, team\/orders\/ from/s);
+    expect((await stepDown()).text).toMatch(/QRT-LEADER-BUSY.* 2 requests to external\/\w*, team\/orders/s);
     expect((await leader()).id).toBe(id);
   });
 
@@ -122,7 +121,6 @@ describe.runIf(HAS_POSTGRES).each([
     await keepOpen(admin, 'team/orders/creds/app');
     const { exitCode, stdout, text } = await stepDown();
     expect(exitCode, text).toBe(0);
-    console.log(text);
     expect(stdout).toMatch(/"restarted": ?true/);
     expect((await leader()).id).not.toBe(id);
   });
@@ -153,7 +151,6 @@ describe.runIf(HAS_POSTGRES).each([
       kind: 'timeout',
     });
     const { exitCode, text } = await stepDown();
-    console.log(text);
     if (exitCode !== 0) expect(text).toMatch(/QRT-(LEADER-BUSY|MEMBERSHIP-UNREADABLE|AUDIT)/);
     await until(
       'a leader writes',

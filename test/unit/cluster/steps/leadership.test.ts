@@ -28,7 +28,6 @@ async function outcome(
   const leading = engine(200, {
     ...following,
     answer: () => later(5, {}),
-    writeThrough: () => later(10),
     stepDown: async () => done.push('step down'),
     system: { openRequests: async () => [] },
     raft: { configuration: async () => servers },
@@ -75,12 +74,11 @@ describe('a step-down', () => {
   it('waits for a short request, for a snapshot, and longer on a slow leader', async () => {
     expect(await outcome(openFor(6_000, 'team/db/creds/app'))).toBe('step down');
     expect(await outcome(openFor(200_000, 'sys/storage/raft/snapshot'))).toBe('step down');
-    expect(await outcome({ ...openFor(30_000, 'team/db/creds/app'), writeThrough: () => later(3_000) })).toBe(
-      'step down',
-    );
+    expect(await outcome({ ...openFor(30_000, 'team/db/creds/app'), answer: () => later(3_000) })).toBe('step down');
   });
 
-  it('ignores subscriptions, and uploads of strangers', async () => {
+  it('ignores its own listings, subscriptions, and uploads of strangers', async () => {
+    expect(await outcome(openFor(30_000, 'sys/mounts'))).toBe('step down');
     expect(await outcome(openFor(30_000, 'sys/events/subscribe/kv'))).toBe('step down');
     expect(await outcome(openFor(30_000, 'team/db/config', false))).toBe('step down');
   });
