@@ -43,7 +43,7 @@ describe.each(ENGINES)('with settings of %s that were changed manually', (engine
     });
     const { exitCode, text } = await lab.quorate(['heal', lab.environment, '--patience', '0']);
     expect(exitCode, text).toBe(0);
-    expect(await lab.status()).toMatchObject({ voters: 3, tolerance: 1 });
+    expect(await lab.status()).toMatchObject({ voters: 3, failure_tolerance: 1 });
     expect(await leader.autopilot.configuration()).toMatchObject({ cleanup_dead_servers: false });
     expect(await leader.policies.get('app')).toBe(LOCKED);
   });
@@ -54,7 +54,7 @@ describe.each(ENGINES)('with settings of %s that were changed manually', (engine
     await leader.auth.enable('people', { type: 'approle' });
     await loseStandby();
     expect((await lab.tryDeploy()).text).toContain('QRT-AUTH-TYPE');
-    expect(await lab.status()).toMatchObject({ voters: 3, tolerance: 1 });
+    expect(await lab.status()).toMatchObject({ voters: 3, failure_tolerance: 1 });
     expect(await leader.policies.get('app')).not.toBe(LOCKED);
   });
 });
