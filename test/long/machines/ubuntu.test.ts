@@ -17,6 +17,9 @@ test.runIf(HAS_RIG)(
     expect(
       await own.rig.run(name, 'sudo --version; ls --version; getent passwd quorate-set-up || echo no login'),
     ).toMatch(/sudo-rs.*uutils.*no login/s);
+    const keepalived = await own.rig.run(name, 'journalctl -o cat -u quorate-entry');
+    expect(keepalived).toContain('Entering MASTER STATE');
+    expect(keepalived).not.toContain('track file aside not found');
     await own.rig.cutPower(name);
     await own.rig.powerOn(name);
     const problems = async () => (await own.lab.status()).problems.map(({ code }) => code);
