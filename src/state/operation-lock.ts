@@ -216,6 +216,8 @@ export class OperationLock {
 
   private async renew(): Promise<void> {
     const present = await readLease(this.store);
+    // The answer may come after the holder has given up. A renewal would then only keep others waiting.
+    this.loss.signal.throwIfAborted();
     if (this.released || present?.record.holder?.nonce !== this.holder.nonce) throw this.taken(present?.record);
     this.lease = present;
     const { record } = present;

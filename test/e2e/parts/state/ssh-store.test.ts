@@ -81,9 +81,14 @@ describe.runIf(HAS_ROOT_SSHD)('a store in a directory on a server', () => {
       code: 'QRT-LOCKED',
     });
     await lock.release();
-    const short = await OperationLock.acquire(open(), { operation: 'deploy-3', ttl: 2_000 });
+    const store = open();
+    const short = await OperationLock.acquire(store, { operation: 'deploy-3', ttl: 2_000 });
     sshd.signalConnections('SIGSTOP');
     await expect(short.assertHeld()).rejects.toMatchObject({ code: 'QRT-LOCK-LOST' });
+    // The unanswered request would otherwise log in again while the test's files are removed.
+    sshd.signalConnections('SIGCONT');
+    expect(await text(store, 'lock')).toContain('deploy-3');
+    expect(JSON.parse(await text(store, 'lock')).renewals).toBe(0);
   }, 60_000);
 
   test('never takes a missing directory or a server that is off for an empty store', async () => {
