@@ -12,6 +12,7 @@ import {
   type PlanContext,
   planContextOf,
   planned,
+  possibleLeaders,
   Repetition,
   type StepOutcome,
 } from '../plan/index.js';
@@ -149,11 +150,22 @@ async function observeAgain(
   opState: OperationState,
 ): Promise<Observation> {
   const observation = await observe(access, spec, opState, hook.state);
+  assertMayAsk(observation);
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
   const missingPlugins = await plugins.missing(observation, wanted);
   const differences = await settings.differences(observation);
   const noted = noteObservation(observation.observed, Date.now());
   return { ...observation, observed: { ...observation.observed, missingPlugins, differences, opState: noted } };
+}
+
+/** If sudo hides every node that could be the leader, waiting for an answer does not help. */
+function assertMayAsk({ nodes, observed }: Observation): void {
+  const silent = possibleLeaders(observed);
+  const refusals = nodes.filter(({ machine }) => silent.includes(machine.id)).map(({ machine }) => machine.refusal);
+  const [first] = refusals;
+  if (first && refusals.every((one) => one?.code === 'QRT-HOST-SUDO')) {
+    throw new QuorateError('QRT-HOST-SUDO', first.message, first.fix);
+  }
 }
 
 /** With the milliseconds that a wait pauses. */

@@ -94,7 +94,7 @@ describe.runIf(HAS_RIG)('Ubuntu 26.04 and Debian 12, with a sudo password and ne
   });
 
   test('in CI, commands say what is needed, and the same deploy then succeeds on a terminal', async () => {
-    const needed = /needs a password.*NOPASSWD/s;
+    const needed = /QRT-HOST-SUDO.*needs a password.*NOPASSWD/s;
     expect(await type('CI=true quorate status prod || true', [])).toMatch(needed);
     team.edit('deletionProtection: true', 'deletionProtection: false');
     expect(await team.quorate('deploy', '--auto-approve')).toMatchObject({
