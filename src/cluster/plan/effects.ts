@@ -19,7 +19,8 @@ export function effectsOf(observed: Observed, step: Step, context: ProjectionCon
 }
 
 /** The values that steps change, by their names in messages. Unknown values are left out. */
-export function valuesOf({ cluster, nodes, custody, secured, differences, peerSeal }: Observed): Map<string, string> {
+export function valuesOf(observed: Observed): Map<string, string> {
+  const { cluster, nodes, custody, secured, differences, peerSeal, hook } = observed;
   const membership = cluster?.membership;
   const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   const values: (readonly [string, unknown])[] = [
@@ -30,6 +31,8 @@ export function valuesOf({ cluster, nodes, custody, secured, differences, peerSe
     ['the recorded seal', 'seal' in custody ? custody.seal : null],
     ['the root token', secured ? 'revoked' : 'valid'],
     ['the drift', differences.join(', ') || 'none'],
+    ['the number of stray machines', nodes.filter(({ known, machine }) => !known && machine !== 'gone').length],
+    ['the hook', hook ? 'started' : 'not started'],
     ['the generation of the seal key', peerSeal?.generation],
     ...nodes.flatMap(({ id, report, configuration }) => {
       const server = membership?.servers.find((one) => one.id === id);
@@ -37,12 +40,13 @@ export function valuesOf({ cluster, nodes, custody, secured, differences, peerSe
       return Object.entries({
         'Raft role': membership && (server ? role : 'none'),
         configuration,
-        engine: report?.process,
+        engine: report?.process === 'running' && report.healthCode === null ? 'silent' : report?.process,
         listener: report?.listener,
         seal: report?.sealType,
         'seal key revision': report?.keyRevision === null ? 'none' : report?.keyRevision,
         'flag "sealed"': report?.sealed,
         'flag "admitted"': report?.admitted,
+        'flag "follows"': report && (report.follows ?? false),
         'flag "has data"': report?.hasData,
       }).map(([name, value]) => [`the ${name} of ${id}`, value] as const);
     }),

@@ -15,7 +15,18 @@ const VERSIONS = { vault: '1.21.1', openbao: '2.5.5' };
 const cases = fc.record({
   engine: fc.constantFrom('vault' as const, 'openbao' as const),
   seal: fc.constantFrom('transit' as const, 'shamir' as const),
-  change: fc.constantFrom('machine lost', 'data damaged', 'engine stopped', 'image', 'size', 'seal'),
+  change: fc.constantFrom(
+    'machine lost',
+    'data damaged',
+    'engine stopped',
+    'engine hung',
+    'option',
+    'state lost',
+    'image',
+    'size',
+    'non-voters',
+    'seal',
+  ),
   settings: fc.record({
     cleanupDeadServers: fc.boolean(),
     deadServerLastContactThreshold: fc.constantFrom(600, 86_400),
@@ -57,15 +68,20 @@ test('whatever was set manually in autopilot, one deploy converges, and every st
     }
     if (change === 'machine lost') standby.machine = 'gone';
     standby.damaged = change === 'data damaged';
+    standby.hangs = change === 'engine hung';
+    standby.restartNeeded = change === 'option';
+    if (change === 'state lost') terraform.forget(standby.id);
     deploy({
       ...stack,
-      ...(change === 'image' && { generation: 2 }),
+      ...(change === 'image' && { generation: 2, hook: 'yes' }),
+      ...(change === 'non-voters' && engine === 'openbao' && { followers: 1 }),
       ...(change === 'size' && { size: 5 }),
       ...(change === 'seal' && { seal: seal === 'shamir' ? 'transit' : 'shamir' }),
     });
   });
   fc.assert(property, { numRuns: runs(50), seed: 20_261_230 });
+  // The model has no engine settings and no peer seal. The projection of every other step changes only Quorate's records.
   expect([...checked].toSorted().join(' ')).toBe(
-    'admit configure confirm-keys demote hold initialize join migrate-seal open promote record-seal release remove reset secure settle start unseal withdraw',
+    'admit configure confirm-keys demote follow hold hook initialize join migrate-seal open promote record-seal release remove reset restart secure settle start sweep unseal wake withdraw',
   );
 }, 300_000);
