@@ -18,6 +18,7 @@ export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
 export { interruptible, SAME_SIGNAL_MS } from './interruptible.js';
 export { assertOnlyLoopback, IsolatedRunner, LogReader, relay } from './isolated-runner.js';
+export { tryParseJson } from './json.js';
 export { type FilePart, fromFirstLine, readLogFile } from './log-file.js';
 export { mapLimited } from './map-limited.js';
 export { os } from './os/index.js';

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { tryParseJson } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import { isStoreKey, STORE_ROOTS } from './store-keys.js';
 
@@ -173,13 +174,4 @@ function corrupt(key: string, reason: string): QuorateError {
     `${key} in the environment store cannot be understood: ${reason}`,
     'It was changed manually or written by another release. Restore it from a copy; do not delete it before you know what it held.',
   );
-}
-
-/** Parses JSON; undefined if the text is not valid. */
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

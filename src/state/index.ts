@@ -12,7 +12,6 @@ export {
   readDocuments,
   StoreConflict,
   type StoredValue,
-  tryParseJson,
 } from './environment-store.js';
 export { pruneJournal, readHistory } from './history.js';
 export { assertStateSize, serveState } from './http-backend.js';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { assertOpenTofuPinned, OPENTOFU } from '../../engine/index.js';
+import { tryParseJson } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { tryParseJson } from '../../state/index.js';
 import { terraformFor } from '../../terraform/choose-binary.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings } from './finding.js';
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { tryParseJson } from '../../lib/json.js';
 
 /** Status and unparsed body of an answer. */
 export interface EngineAnswer {
@@ -8,18 +9,9 @@ export interface EngineAnswer {
   readonly location?: string | null;
 }
 
-/** Parses JSON; undefined if the text is none. (The engine answers 204 with an empty body.) */
-export function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 /** Error messages in a refusal: the `errors` of the engine's usual body, or the beginning of any other body. */
 export function errorsOf(text: string): string[] {
-  const value = jsonOf(text);
+  const value = tryParseJson(text);
   if (value === undefined) return text === '' ? [] : [text.slice(0, 200)];
   if (typeof value !== 'object' || value === null || !('errors' in value) || !Array.isArray(value.errors)) return [];
   return value.errors.filter((error): error is string => typeof error === 'string');

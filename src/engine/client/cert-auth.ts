@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { dataOf, jsonOf } from './answer.js';
+import { tryParseJson } from '../../lib/json.js';
+import { dataOf } from './answer.js';
 import { authOf, type TokenGrant } from './auth.js';
 import { MfaRequired } from './errors.js';
 import { listKeys, orNull } from './listing.js';
@@ -78,7 +79,7 @@ export class CertAuthApi {
   async login(name: string, options?: CallOptions): Promise<TokenGrant> {
     const request = { method: 'POST', path: this.path('login'), body: { name } } as const;
     const text = await this.transport.text(request, options);
-    const demand = mfaDemand.safeParse(jsonOf(text));
+    const demand = mfaDemand.safeParse(tryParseJson(text));
     if (demand.success) throw new MfaRequired(request.path, demand.data);
     return this.transport.parse(request, { status: 200, text }, authOf);
   }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonOf } from './answer.js';
+import { tryParseJson } from '../../lib/json.js';
 import type { CallOptions } from './options.js';
 import type { EngineRequest, Transport } from './transport.js';
 
@@ -34,6 +34,6 @@ const REQUEST: EngineRequest = { method: 'GET', path: 'sys/health' };
 /** Needs no token. Returns every answer, whatever its status. @throws EngineUnreachable when there is none. */
 export async function health(transport: Transport, options?: CallOptions): Promise<Health> {
   const answer = await transport.answer(REQUEST, options);
-  const body = healthBody.safeParse(jsonOf(answer.text));
+  const body = healthBody.safeParse(tryParseJson(answer.text));
   return { code: answer.status, body: body.success ? body.data : null };
 }

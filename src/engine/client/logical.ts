@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonOf } from './answer.js';
+import { tryParseJson } from '../../lib/json.js';
 import { listKeys, orNull } from './listing.js';
 import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
@@ -42,7 +42,7 @@ export async function call(
   options?: CallOptions,
 ): Promise<LogicalAnswer> {
   const text = await transport.text(request, options);
-  const parsed = logicalBody.safeParse(jsonOf(text));
+  const parsed = logicalBody.safeParse(tryParseJson(text));
   return parsed.success ? parsed.data : {};
 }
 

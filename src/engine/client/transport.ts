@@ -3,9 +3,10 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type * as z from 'zod';
 import { httpRequest } from '../../lib/http.js';
+import { tryParseJson } from '../../lib/json.js';
 import { promptly } from '../../lib/wait-until.js';
 import { QuorateError } from '../../protocol/index.js';
-import { type EngineAnswer, errorsOf, jsonOf } from './answer.js';
+import { type EngineAnswer, errorsOf } from './answer.js';
 import { agentOf, CLOSED, Connections, type EngineWire, NOT_CONNECTED } from './connections.js';
 import { EngineError, EngineUnreachable, type UnreachableKind } from './errors.js';
 import { isLimited, LIMITED_PAUSES_MS, limited } from './limited.js';
@@ -118,7 +119,7 @@ export class Transport {
 
   /** Parses the body of an accepted answer. @throws EngineError when it is not what the endpoint documents. */
   parse<T>(request: EngineRequest, answer: EngineAnswer, schema: z.ZodType<T>): T {
-    const parsed = schema.safeParse(jsonOf(answer.text));
+    const parsed = schema.safeParse(tryParseJson(answer.text));
     if (parsed.success) return parsed.data;
     const issues = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
     throw new EngineError(request.method, request.path, answer.status, [`unexpected answer: ${issues.join(', ')}`]);

@@ -1,8 +1,8 @@
 import { verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { roleOf } from '../../custody/index.js';
+import { tryParseJson } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { tryParseJson } from '../../state/index.js';
 import { statementIn } from './page.js';
 
 /** A document of `quorate evidence --out`, with the files that were written beside it. */

@@ -8,8 +8,9 @@ import {
   openSharedState,
   writeStateLocation,
 } from '../../environment/index.js';
+import { tryParseJson } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { assertStateSize, objectsAt, type SharedState, type StoreLocation, tryParseJson } from '../../state/index.js';
+import { assertStateSize, objectsAt, type SharedState, type StoreLocation } from '../../state/index.js';
 import type { StoreMoved } from './move-store.js';
 
 const PURPOSE = 'store-move';

@@ -4,6 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
+import { tryParseJson } from '../../lib/json.js';
 import { QuorateError, reasonOf } from '../../protocol/index.js';
 import { field, LONGEST_VARINT, varint } from './protobuf.js';
 import { KEY_ENTRIES, type SealedKeys } from './sealed-keys.js';
@@ -99,7 +100,7 @@ export async function readArchive(
   };
   const { rootKey, recoveryKey, keyring } = KEY_ENTRIES;
   const keys = { rootKey: storage.get(rootKey), recoveryKey: storage.get(recoveryKey), keyring: storage.get(keyring) };
-  return { info, meta: parse(texts.get('meta.json') ?? ''), bytes, keys };
+  return { info, meta: tryParseJson(texts.get('meta.json') ?? ''), bytes, keys };
 }
 
 function judge(
@@ -116,17 +117,9 @@ function judge(
   }
   const unsummed = SUMMED.filter((member) => !listed.has(member));
   if (unsummed.length > 0) throw broken(`SHA256SUMS has no entry for ${unsummed.join(', ')}`);
-  const meta = metaDocument.safeParse(parse(texts.get('meta.json') ?? ''));
+  const meta = metaDocument.safeParse(tryParseJson(texts.get('meta.json') ?? ''));
   if (!meta.success) throw broken('its meta.json has no index and term');
   return { index: meta.data.Index, term: meta.data.Term };
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function broken(why: string, cause?: unknown): QuorateError {
