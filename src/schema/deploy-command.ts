@@ -8,6 +8,14 @@ export function isRehearsal(env: NodeJS.ProcessEnv): boolean {
   return env[LOCAL_COPY] === '1';
 }
 
+/** Variable that `adopt --in-place` sets to 1 while it deploys. */
+export const IN_PLACE = 'QUORATE_IN_PLACE';
+
+/** Whether nodes are created alongside a running installation. They then stay empty, as with `standbyOf: 'outside'`. */
+export function isInPlace(env: NodeJS.ProcessEnv): boolean {
+  return env[IN_PLACE] === '1';
+}
+
 /** The environment that a plan of this stack is for. A local copy must never open the real one. */
 export function plannedEnvironment(stack: string, env: NodeJS.ProcessEnv): string {
   return isRehearsal(env) ? `${stack}${REHEARSAL_SUFFIX}` : stack;

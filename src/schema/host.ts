@@ -36,6 +36,9 @@ const address = z
 export const host = hostLogin.extend({ address });
 export type Host = z.infer<typeof host>;
 
+/** Connections of this group on a server reach the process that listens on the clients' port, and not the node. */
+export const UNREDIRECTED_GID = 60_799;
+
 /** How much of its host's resources a machine may use. */
 export const machineLimits = z.object({
   /** MiB, 256 or more. */

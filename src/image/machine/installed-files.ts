@@ -23,6 +23,7 @@ import {
   servicesLayout,
   TRIAL_PROGRAM,
   trialSockets,
+  UNREDIRECTED_GID,
 } from '../../schema/index.js';
 
 /** A file that a bake puts into a machine. */
@@ -134,6 +135,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
       members: access.members.map((network) => `${network}, `).join(''),
     },
     aside: asideFile(layout),
+    unredirected: UNREDIRECTED_GID,
     proxied_from: REDIRECTED_FROM,
   });
 }
