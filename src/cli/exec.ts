@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import type { Command } from 'commander';
+import { endpointUrl } from '../cluster/index.js';
 import { EngineClient, findPrograms } from '../engine/index.js';
 import { engineBinary, publishAuthorities } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
@@ -40,7 +41,12 @@ async function exec(io: CommandIO, name: string, [program = '', ...args]: readon
   // Either client may be run, and that of OpenBao prefers its own variables: so both kinds are set.
   const variables = clientVariables('openbao', at, caFile);
   // With this a stack can refuse any cluster but its own. Terraform ignores it where it is not declared.
-  const env = { ...io.env, ...variables, TF_VAR_quorate_environment: name };
+  const env = {
+    ...io.env,
+    ...variables,
+    TF_VAR_quorate_environment: name,
+    TF_VAR_quorate_endpoint: endpointUrl(spec) ?? '',
+  };
   // Elsewhere the command uses the caller's own login.
   if (spec.custody.type !== 'lab') return await run(io, file, args, env);
   const { client_token: token } = await requestToken(environment, spec, 'admin');

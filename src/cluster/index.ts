@@ -24,7 +24,7 @@ export {
   sealedNamespaces,
 } from './namespaces.js';
 export { readPublishedUrls } from './node-urls/check.js';
-export { destroyedUrlProblems, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
+export { destroyedUrlProblems, endpointUrl, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
 export type { PublishedUrls } from './node-urls/read.js';
 export { observeNodes } from './observe/nodes.js';
 export { leaderOf, type Observation, observe, observeWithRetry } from './observe/observe.js';

@@ -38,6 +38,20 @@ export type { HostsPlatform } from './hosts/platform.js';
 export type { HostProps, HostsPlatformProps } from './hosts/props.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
+export { GitHubLogin, GitLabLogin } from './logins/ci.js';
+export { checkIssuerBefore } from './logins/issuer-check.js';
+export { KubernetesLogin } from './logins/kubernetes.js';
+export type {
+  GitHubLoginProps,
+  GitHubRoleProps,
+  GitLabLoginProps,
+  GitLabRoleProps,
+  JobRoleProps,
+  KubernetesLoginProps,
+  KubernetesRoleProps,
+  WorkloadLoginProps,
+  WorkloadRoleProps,
+} from './logins/props.js';
 export type { MachinesPlatform } from './machines/platform.js';
 export type { MachineAnswer, MachineRequest, MachinesPlatformProps } from './machines/props.js';
 export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js';

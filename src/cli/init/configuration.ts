@@ -1,6 +1,8 @@
 /** Text of `stacks/configuration.ts`: a stack for what is inside a cluster, with Terraform's provider `vault`. */
 export const CONFIGURATION = `import { LocalBackend, TerraformProvider, TerraformResource, TerraformStack, TerraformVariable } from 'cdktf';
 import type { Construct } from 'constructs';
+import type { GitHubLoginProps, GitLabLoginProps, KubernetesLoginProps } from 'quorate';
+import { checkIssuerBefore, GitHubLogin, GitLabLogin, KubernetesLogin } from 'quorate';
 
 /** A PostgreSQL database of your own. The nodes of the cluster connect to it. */
 export interface Database {
@@ -43,6 +45,12 @@ export interface ConfigurationProps {
   readonly database?: Database;
   /** @default none: the policy \`people\` exists, and nobody can log in with it */
   readonly identityProvider?: IdentityProvider;
+  /** Lets jobs of GitHub Actions log in at \`auth/github\`. @default none */
+  readonly github?: GitHubLoginProps;
+  /** Lets jobs of GitLab CI log in at \`auth/gitlab\`. @default none */
+  readonly gitlab?: GitLabLoginProps;
+  /** Lets pods log in at \`auth/kubernetes\`. @default none */
+  readonly kubernetes?: KubernetesLoginProps;
   /** Creates the backend of the state. @default a file that \`quorate down\` removes with the environment */
   readonly backend?: (stack: TerraformStack) => void;
 }
@@ -76,6 +84,9 @@ export class ConfigurationStack extends TerraformStack {
       this.database(secrets, database),
     ]);
     this.people(secrets, identityProvider);
+    if (props.github) new GitHubLogin(this, 'github', props.github);
+    if (props.gitlab) new GitLabLogin(this, 'gitlab', props.gitlab);
+    if (props.kubernetes) new KubernetesLogin(this, 'kubernetes', props.kubernetes);
   }
 
   /** AppRole: the application logs in with its role id and a secret id, which is made outside of Terraform. */
@@ -97,7 +108,7 @@ export class ConfigurationStack extends TerraformStack {
     const tenYears = 10 * 365 * 24 * HOUR;
     const pki = this.resource('vault_mount', 'pki', { path: 'pki', type: 'pki', max_lease_ttl_seconds: tenYears });
     const shared = { backend: pki.getStringAttribute('path'), key_type: 'ec', key_bits: 256 };
-    this.resource('vault_pki_secret_backend_root_cert', 'root', {
+    const root = this.resource('vault_pki_secret_backend_root_cert', 'root', {
       ...shared,
       type: 'internal',
       common_name: 'Internal root CA',
@@ -105,6 +116,8 @@ export class ConfigurationStack extends TerraformStack {
       // A changed argument would replace the authority that clients trust.
       lifecycle: { prevent_destroy: true },
     });
+    // After the CA, whose own certificate would keep the URLs for ten years.
+    this.revocation(root.getStringAttribute('backend'));
     this.resource('vault_pki_secret_backend_role', 'certificate', {
       ...shared,
       name: 'app',
@@ -117,6 +130,32 @@ export class ConfigurationStack extends TerraformStack {
       max_ttl: String(72 * HOUR),
     });
     return this.policy('app-certificates', { 'pki/issue/app': ['update'] });
+  }
+
+  /** Tells clients where CA and CRL are, keeps the CRL valid, and deletes expired certificates. */
+  private revocation(backend: string): void {
+    // \`quorate exec\` sets it. It is empty while the cluster has neither a name nor a load balancer.
+    const endpoint = new TerraformVariable(this, 'quorate_endpoint', { type: 'string', default: '' }).stringValue;
+    this.resource('vault_pki_secret_backend_config_urls', 'urls', {
+      count: \`\\\${var.quorate_endpoint == "" ? 0 : 1}\`,
+      backend,
+      issuing_certificates: [\`\${endpoint}/v1/pki/ca\`],
+      crl_distribution_points: [\`\${endpoint}/v1/pki/crl\`],
+      ocsp_servers: [\`\${endpoint}/v1/pki/ocsp\`],
+    });
+    this.resource('vault_pki_secret_backend_crl_config', 'crl', {
+      backend,
+      auto_rebuild: true,
+      // A revocation waits for the next rebuild, so there is one every hour.
+      expiry: '72h',
+      auto_rebuild_grace_period: '71h',
+    });
+    this.resource('vault_pki_secret_backend_config_auto_tidy', 'tidy', {
+      backend,
+      enabled: true,
+      tidy_cert_store: true,
+      tidy_revoked_certs: true,
+    });
   }
 
   /** A user of the database for each lease. Returns the policy for them. */
@@ -172,6 +211,7 @@ export class ConfigurationStack extends TerraformStack {
       oidc_client_secret_wo: this.setupSecret(secrets, 'oidc', 'client_secret', secretVersion),
       oidc_client_secret_wo_version: secretVersion,
     });
+    checkIssuerBefore(oidc, issuer, ca);
     this.resource('vault_jwt_auth_backend_role', 'person', {
       backend: oidc.getStringAttribute('path'),
       role_name: 'people',

@@ -54,13 +54,14 @@ class OwnProvider extends TerraformProvider {
   }
 }
 
-class Resource extends TerraformResource {
+/** A resource of any type, with its arguments as the provider names them. */
+export class Resource extends TerraformResource {
   constructor(
     scope: Construct,
     type: string,
     id: string,
     private readonly given: Arguments,
-    meta: TerraformMetaArguments,
+    meta: TerraformMetaArguments = {},
   ) {
     super(scope, `${type}-${id}`, { terraformResourceType: type, ...meta });
   }

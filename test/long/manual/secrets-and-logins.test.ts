@@ -25,7 +25,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
       const [lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
       expect(await reader.next(/wrote stacks\/configuration\.ts/)).toContain(lines);
       reader.edit('main.ts', 'app.synth();', `${lines}app.synth();`);
-      await reader.next(/lab-config: 11 created/);
+      await reader.next(/lab-config: 14 created/);
 
       await reader.next(/secret\/data\/app\/config/);
       reader.write('app.mjs', blocksOf(PAGE, 'js')[0] ?? '');

@@ -114,7 +114,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
     });
 
     test('works as it is written: the application logs in once with a secret id, and gets certificates', async () => {
-      expect(await deploy()).toContain('inside: 11 created');
+      expect(await deploy()).toContain('inside: 14 created');
       expect(await deploy()).toContain('inside: nothing to do');
       const app = await application();
       await usesCertificates(app);
@@ -148,8 +148,11 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
       const dir = path.join(lab.dir, 'cdktf.out/stacks/inside');
       await exec(['terraform', 'plan', '-input=false', '-out=saved'], 0, dir);
       const text = await deploy();
-      expect(text).toContain('inside: 4 created, 0 changed');
-      expect(text.match(/QRV-\S+ \S+/g)).toEqual(['QRV-IAM-ATTACHED vault_jwt_auth_backend_role.person:']);
+      expect(text).toContain('inside: 6 created, 0 changed');
+      expect(text.match(/QRV-\S+ \S+/g)?.toSorted()).toEqual([
+        'QRV-IAM-ATTACHED vault_jwt_auth_backend_role.person:',
+        'QRV-VALUE-UNKNOWN vault_generic_endpoint.oidc_issuer:',
+      ]);
     });
 
     test('gives the application users of the database, and lets the people of one group in', async () => {
@@ -174,16 +177,14 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
       await usesDatabase(await application());
     });
 
-    test('gets over a wrong issuer in the way that the guide names', async () => {
+    test('can be deployed again after a wrong issuer', async () => {
       const { identityProvider = {}, ...others } = filledIn;
       filledIn = others;
       await deploy();
       filledIn = { ...others, identityProvider: { ...identityProvider, issuer: `${admin.address}/wrong` } };
       expect(await deploy(1)).toContain('error checking oidc discovery URL');
       filledIn = { ...others, identityProvider };
-      expect(await deploy(1)).toContain('path is already in use');
-      await exec(['vault', 'auth', 'disable', 'oidc']);
-      expect(await deploy()).toContain('inside: 2 created');
+      expect(await deploy()).toContain('inside: 3 created');
     });
 
     test('does not destroy its authority', async () => {
