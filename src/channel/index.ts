@@ -10,4 +10,4 @@ export type { LoginOptions } from './ssh/system/master.js';
 export { destinationOf } from './ssh/system/options.js';
 export { ShellSession } from './ssh/system/shell-session.js';
 export type { SshTarget } from './ssh/target.js';
-export { Tunnel, tunnelChannel } from './tunnel.js';
+export { streamOver, Tunnel, tunnelChannel } from './tunnel.js';

@@ -107,6 +107,30 @@ export class Tunnel {
   }
 }
 
+/**
+ * One connection that a script on a server relays, after it has greeted as a tunnel does.
+ *
+ * @throws Error with its output when it ends before it greets
+ */
+export async function streamOver(child: ChildProcessWithoutNullStreams): Promise<Duplex> {
+  await within(AbortSignal.timeout(START_MS), greetingOf(child)).catch((error: Error) => {
+    child.kill();
+    throw Object.assign(error, /Connection refused/.test(error.message) && { code: 'ECONNREFUSED' });
+  });
+  // Duplex.from() would drop what is still unread when the script exits and its input closes.
+  const stream = new Duplex({
+    read: () => void child.stdout.resume(),
+    write: (part, _, done) => void child.stdin.write(part, () => done()),
+    destroy: (error, done) => {
+      child.stdin.destroy();
+      child.kill();
+      done(error);
+    },
+  });
+  child.stdout.on('data', (part) => stream.push(part) || child.stdout.pause()).once('close', () => stream.push(null));
+  return stream.once('finish', () => child.stdin.end());
+}
+
 function greetingOf(child: ChildProcessWithoutNullStreams): Promise<void> {
   let [heard, errors] = [Buffer.alloc(0), ''];
   child.stderr.on('data', (part: Buffer) => {

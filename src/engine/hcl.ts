@@ -89,3 +89,31 @@ function unquoted(token: string): string {
     return token.slice(1, -1);
   }
 }
+
+/** Reads a server's configuration in HCL or JSON. @throws Error that quotes nothing, as {@link parseHcl} */
+export function configurationItems(text: string): readonly HclItem[] {
+  if (!text.trimStart().startsWith('{')) return parseHcl(text);
+  try {
+    return itemsOfJson(JSON.parse(text));
+  } catch {
+    throw new Error('it is not valid JSON');
+  }
+}
+
+/** Number of labels of the blocks that are read here. In JSON each label is one more level of objects. */
+const LABELS: Readonly<Record<string, number>> = { seal: 1, storage: 1, backend: 1, listener: 1, plugin: 2, audit: 2 };
+
+function itemsOfJson(object: object, keys: readonly string[] = []): HclItem[] {
+  return Object.entries(object).flatMap(([name, value]: [string, unknown]) => {
+    if (value === null) return [];
+    const path = [...keys, name];
+    const values = [value].flat();
+    const blocks = values.filter((one) => typeof one === 'object' && one !== null);
+    if (blocks.length === 0)
+      return [{ keys: path, value: Array.isArray(value) ? { list: values.map(String) } : String(value) }];
+    const hasLabels = path.length <= (LABELS[path[0] ?? ''] ?? 0);
+    return blocks.flatMap((block) =>
+      hasLabels ? itemsOfJson(block, path) : [{ keys: path, value: { items: itemsOfJson(block) } }],
+    );
+  });
+}

@@ -10,7 +10,7 @@ export {
   googleIdentity,
   identityServer,
 } from './cloud-identity.js';
-export { type HclItem, parseHcl, repeatedAttributes } from './hcl.js';
+export { configurationItems, type HclItem, parseHcl, repeatedAttributes } from './hcl.js';
 export { additionsOf, optionsProblem } from './options/additions.js';
 export { auditSockets, ENABLED_SOCKETS } from './options/audit-sockets.js';
 export { HANDOVER_MS, ResponsiveTime } from './responsive-time.js';

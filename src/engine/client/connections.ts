@@ -52,7 +52,7 @@ export class Connections implements EngineWire {
     this.#connectMs = CONNECT_MS * slowness;
     this.#isPlain = origin.startsWith('http:');
     this.#agent = this.#isPlain
-      ? new PlainAgent()
+      ? plainAgentOf(dial)
       : agentOf(tls, dial, {
           keepAlive: true,
           timeout: IDLE_MS,
@@ -65,7 +65,7 @@ export class Connections implements EngineWire {
     if (this.#closed) throw failure(CLOSED, 'the client was closed');
     const onRequest = (sent: ClientRequest) =>
       sent.once('socket', (socket) => {
-        if (sent.reusedSocket) return;
+        if (sent.reusedSocket || (this.#isPlain && !socket.connecting)) return;
         const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${this.#connectMs} ms`));
         const timer = setTimeout(late, this.#connectMs);
         for (const event of [this.#isPlain ? 'connect' : 'secureConnect', 'close'])
@@ -89,6 +89,18 @@ export class Connections implements EngineWire {
 
 function failure(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
+}
+
+/** Like {@link agentOf}, without TLS. */
+export function plainAgentOf(dial: Dial | undefined): PlainAgent {
+  const agent = new PlainAgent();
+  if (dial === undefined) return agent;
+  agent.createConnection = (_, tell) =>
+    void dial().then(
+      (socket) => tell?.(null, socket),
+      (error: Error) => tell?.(error, undefined as never),
+    );
+  return agent;
 }
 
 /** Node's agent for these connections. They go directly to the address, or through `dial`. */

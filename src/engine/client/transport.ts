@@ -7,7 +7,7 @@ import { tryParseJson } from '../../lib/json.js';
 import { promptly } from '../../lib/wait-until.js';
 import { QuorateError } from '../../protocol/index.js';
 import { type EngineAnswer, errorsOf } from './answer.js';
-import { agentOf, CLOSED, Connections, type EngineWire, NOT_CONNECTED } from './connections.js';
+import { agentOf, CLOSED, Connections, type EngineWire, NOT_CONNECTED, plainAgentOf } from './connections.js';
 import { EngineError, EngineUnreachable, type UnreachableKind } from './errors.js';
 import { isLimited, LIMITED_PAUSES_MS, limited } from './limited.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
@@ -105,7 +105,7 @@ export class Transport {
       const url = `${this.address}${pathOf(request)}`;
       const { tls = {}, dial } = this.way;
       // A separate connection, so that a slow reader delays no other request.
-      const agent = url.startsWith('https:') && agentOf(tls, dial, {});
+      const agent = url.startsWith('https:') ? agentOf(tls, dial, {}) : plainAgentOf(dial);
       const response = await httpRequest({ url, headers: this.headers(), agent, signal: deadline.signal });
       const { statusCode: status = 0 } = response;
       if (status === 200) return response.once('close', () => deadline[Symbol.dispose]());

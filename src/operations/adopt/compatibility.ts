@@ -42,7 +42,13 @@ export interface Candidate {
 }
 
 /** What is in the way, and what to do about it. */
-type Obstacle = readonly [what: string, fix: string];
+export type Obstacle = readonly [what: string, fix: string];
+
+/** The first one whose condition holds. */
+export function firstObstacle(obstacles: readonly (readonly [boolean, ...Obstacle])[]): Obstacle | null {
+  const found = obstacles.find(([isThere]) => isThere);
+  return found === undefined ? null : [found[1], found[2]];
+}
 
 /**
  * Asks the server for its cluster without a token, so that none goes to a server of another CA.
@@ -117,7 +123,7 @@ export function opensAnywhere(devices: Readonly<Record<string, Pick<AuditDevice,
 }
 
 /** Only Vault says in its health which edition it is. Vault did not before 1.17, and OpenBao begins with 2.0. */
-function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'enterprise' | 'seal'>): EngineRelease {
+export function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'enterprise' | 'seal'>): EngineRelease {
   return { name: enterprise === undefined && !version.startsWith('1.') ? 'openbao' : 'vault', version };
 }
 
@@ -142,7 +148,7 @@ export function obstacleTo(
   const sick = members.filter(({ voter, healthy }) => !voter || healthy !== true).map(({ id }) => id);
   const ours = mounts.filter((path) => [`${CERTIFICATE_MOUNT}/`, `${RENEWAL_MOUNT}/`].includes(path));
   const strangers = networks === null ? [] : members.filter(({ address }) => !isAdmitted(networks, address));
-  const obstacles: readonly (readonly [boolean, ...Obstacle])[] = [
+  return firstObstacle([
     [
       !policies.includes('root'),
       'the token in VAULT_TOKEN is not a root token',
@@ -203,9 +209,7 @@ export function obstacleTo(
       `the machines accept members only from ${networks?.join(', ')}, which excludes ${strangers.map(({ id, address }) => `${id} (${address})`).join(', ')}`,
       `Import it from a snapshot: quorate adopt ${environment} --snapshot FILE.`,
     ],
-  ];
-  const found = obstacles.find(([isThere]) => isThere);
-  return found === undefined ? null : [found[1], found[2]];
+  ]);
 }
 
 /** Whether a member's address is in one of these networks. A name is left to the join, which will show it. */

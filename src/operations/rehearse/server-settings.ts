@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { type HclItem, hclString, parseHcl, repeatedAttributes } from '../../engine/index.js';
+import { configurationItems, type HclItem, hclString, repeatedAttributes } from '../../engine/index.js';
 import { textOf } from '../../lib/index.js';
 import { type Endpoint, endpointIn, PLUGINS, type SandboxSettings } from '../../sandbox/index.js';
 import { reasonOf, SEALS, sealNamed, sealType } from '../../schema/index.js';
@@ -184,33 +184,12 @@ function written({ keys: [name, ...labels], value }: HclItem): string {
 }
 
 function itemsIn(text: string, file: string): readonly HclItem[] {
-  const isJson = text.trimStart().startsWith('{');
   try {
-    return isJson ? itemsOfJson(JSON.parse(text)) : parseHcl(text);
+    return configurationItems(text);
   } catch (error) {
-    // The message of JSON.parse quotes the text, which may hold a secret.
-    const why = isJson ? 'it is not valid JSON' : reasonOf(error);
     throw refusal(
-      `${file} is not the configuration of a server: ${why}`,
+      `${file} is not the configuration of a server: ${reasonOf(error)}`,
       'Specify the file that the servers are started with, or one with only its seal stanza.',
     );
   }
-}
-
-/** Number of labels of the blocks that are read here. In JSON each label is one more level of objects. */
-const LABELS: Readonly<Record<string, number>> = { seal: 1, storage: 1, backend: 1, listener: 1, plugin: 2, audit: 2 };
-
-function itemsOfJson(object: object, keys: readonly string[] = []): HclItem[] {
-  return Object.entries(object).flatMap(([name, value]: [string, unknown]) => {
-    if (value === null) return [];
-    const path = [...keys, name];
-    const values = [value].flat();
-    const blocks = values.filter((one) => typeof one === 'object' && one !== null);
-    if (blocks.length === 0)
-      return [{ keys: path, value: Array.isArray(value) ? { list: values.map(String) } : String(value) }];
-    const hasLabels = path.length <= (LABELS[path[0] ?? ''] ?? 0);
-    return blocks.flatMap((block) =>
-      hasLabels ? itemsOfJson(block, path) : [{ keys: path, value: { items: itemsOfJson(block) } }],
-    );
-  });
 }

@@ -1,0 +1,39 @@
+import { streamOver } from '../../../channel/index.js';
+import { HostShell } from '../../../drivers/index.js';
+import { EngineClient } from '../../../engine/index.js';
+import { quotedWord } from '../../../lib/index.js';
+import { type Host, TUNNEL_GREETING, UNREDIRECTED_GID } from '../../../schema/index.js';
+import type { InstalledApi } from './installation.js';
+
+/** Needs nothing but bash on the server, and no port forwarding. Ends when either side does. */
+const RELAY = `exec 3<>"/dev/tcp/$0/$1" || exit
+printf %s "$2"
+cat <&3 &
+cat <&0 >&3 &
+wait -n
+kill $(jobs -p) 2>/dev/null`;
+
+/**
+ * A client of the existing process on a server, through SSH. It reaches that process also while a node redirects its
+ * port. The caller closes it.
+ *
+ * @param server a shell, or what is needed to log in
+ */
+export function installationClient(
+  server: HostShell | { readonly host: Host; readonly project: string },
+  { host, port, tls }: InstalledApi,
+  token?: string,
+): EngineClient {
+  const words = [RELAY, host, `${port}`, TUNNEL_GREETING].map(quotedWord).join(' ');
+  const relay = (shell: HostShell) =>
+    streamOver(shell.spawn(`exec setpriv --regid ${UNREDIRECTED_GID} --clear-groups bash -c ${words}`));
+  return new EngineClient({
+    address: tls ? `https://${tls.servername}:${port}` : `http://${server.host.address}:${port}`,
+    allowHttp: true,
+    ...(tls && { tls: { ca: tls.ca } }),
+    dial: () =>
+      server instanceof HostShell ? relay(server) : HostShell.on(server.host, { project: server.project }, relay),
+    token: () => token,
+    slowness: 3,
+  });
+}
