@@ -15,11 +15,13 @@ import {
   servicesLayout,
 } from '../protocol/index.js';
 import { keepAuditBounded, keepShipping } from './audit/keep.js';
+import { continueAuditFiles } from './audit/server-files.js';
 import { AuditShipper } from './audit/ship.js';
 import { keepPublishing } from './aws/keep-publishing.js';
 import { keepCheckingBackground } from './background/keep-checking.js';
 import { keepRenewing } from './certificate/renew.js';
 import { keepCheckingServed } from './certificate/served.js';
+import { keepFollowingPair } from './certificate/server-pair.js';
 import { cloudOf, giveEngineItsTokens } from './cloud.js';
 import { boot } from './commands/lifecycle.js';
 import { removeLeftoverTrial, trialSocket } from './commands/trial.js';
@@ -141,6 +143,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
       await node.supervisor.reload();
     });
     keepCheckingServed(node);
+    keepFollowingPair(node);
     keepCheckingBackground(node);
     keepTaking(node);
     keepCopying(node);
@@ -198,7 +201,7 @@ function underSystemd(layout: MachineLayout): AgentRuntime {
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs DIR | prepare | await-key KEY | hardware | entry DIR | machine | services NAME\n',
+    'The node agent is started by its machine: agent.cjs DIR | prepare | await-key KEY | hardware | entry DIR | machine | services NAME | audit-files NAME\n',
   );
   process.exit(1);
 }
@@ -207,6 +210,7 @@ if (where === 'prepare') void prepareMachine();
 else if (where === 'await-key') void awaitKey(process.argv[3] ?? '');
 else if (where === 'hardware') void answerHardwareCommand();
 else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
+else if (where === 'audit-files') continueAuditFiles(process.argv[3] ?? '');
 else if (where === 'machine') void main(underSystemd(MACHINE_LAYOUT));
 else if (where === 'services') void main(underSystemd(servicesLayout(process.argv[3] ?? '')));
 else void main({ home: agentHome(where) });

@@ -54,6 +54,8 @@ export interface Node {
   readonly copying: Serializer;
   /** Why the last renewal of the certificate failed; null after one that succeeded. */
   renewalFailure: string | null;
+  /** Why the certificate and key that are in the server's files now are not served. */
+  pairFailure?: string | undefined;
   /**
    * Addresses of nodes with another engine, one of which leads next. This node's engine will not find it, and clients that are
    * redirected here have to.

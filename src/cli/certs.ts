@@ -30,8 +30,13 @@ function statusCommand(io: CommandIO): Command {
         const nodes = observation?.nodes ?? [];
         const rollover = (await readRollover(environment.store)) ?? null;
         const all = nodes.map(({ machine, status }) => ({ node: machine.id, ...(status?.certificate ?? NONE) }));
-        const named = nodes.map(({ status }) => status?.names_certificate).find((one) => one);
-        const shownToo = named ? [{ node: spec?.names?.[0] ?? '', ...named }] : [];
+        const servers = nodes.flatMap(({ machine, status }) =>
+          status?.server_certificate ? { node: machine.id, ...(status.names_certificate ?? NONE) } : [],
+        );
+        const ofServers = servers.map((one) => ({ ...one, node: `server of ${one.node}` }));
+        const named =
+          servers.length > 0 ? null : nodes.map(({ status }) => status?.names_certificate).find((one) => one);
+        const shownToo = named ? [{ node: spec?.names?.[0] ?? '', ...named }] : ofServers;
         const { server, client } = await environment.signer.authorities();
         const authorities = [...server.map(endOf('nodes')), ...client.map(endOf('operators'))];
         const issuers = authorities.map(({ of, ...end }) => ({ node: `CA of ${of}`, ...end }));
@@ -43,7 +48,9 @@ function statusCommand(io: CommandIO): Command {
         ]);
         const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(io.interactive, io.env));
         const text = [...shown, ...(rollover === null ? [] : [phase(name, rollover)])].join('\n');
-        io.print(json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, authorities }, null, 2) : text);
+        io.print(
+          json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, servers, authorities }, null, 2) : text,
+        );
       }),
     );
   return withExitCodes(command, { 0: 'shown', 1: 'failed' });

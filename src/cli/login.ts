@@ -4,7 +4,7 @@ import { ROLES, type RoleName } from '../custody/index.js';
 import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
 import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
 import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
-import { CERTIFICATE_MOUNT, type EngineName, hasCode, QuorateError } from '../schema/index.js';
+import { CERTIFICATE_MOUNT, type EngineName, hasCode, PORTS, QuorateError } from '../schema/index.js';
 import { deployed, runOnDeployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
@@ -64,6 +64,8 @@ export function envCommand(io: CommandIO = processIO): Command {
 /** Where clients reach the cluster, and the name that its certificate has there. */
 export async function clientEntry(environment: Environment, spec: ClusterSpec) {
   const { host, port, servername } = await namedEntryOf(environment, spec);
+  if (spec.client_tls)
+    return { address: spec.client_tls.url ?? `https://${host}:${spec.port ?? PORTS.api}`, servername };
   return { address: `https://${host}:${port}`, servername };
 }
 

@@ -93,7 +93,7 @@ export class HaCluster extends Construct {
     const port = portOf(props.port ?? PORTS.api);
     // A rehearsal asks no CA for a certificate.
     const certificate = rehearsal ? undefined : props.certificate;
-    if (certificate && names.length === 0) {
+    if (certificate?.source && names.length === 0) {
       throw new Error("A certificate needs names: expected for example names: ['vault.example.com'], received none");
     }
     const placement = platform.place(this, {
@@ -105,11 +105,18 @@ export class HaCluster extends Construct {
       engineVersion: engine.version,
       names,
       isNamed: certificate !== undefined,
+      certificate,
       port,
       seal: props.seal,
       snapshots,
       deletionProtection: props.deletionProtection ?? true,
     });
+    const { address, clientTls } = placement;
+    if (certificate?.listener && !clientTls) {
+      throw new Error(
+        'Certificate.onServers and Certificate.atProxy need Platform.hosts without nodeAddresses: use Certificate.fromFiles or Certificate.fromCommand here',
+      );
+    }
     const audit = props.audit ?? placement.audit;
     const cluster = new QuorateCluster(this, 'cluster', {
       environment,
@@ -125,7 +132,8 @@ export class HaCluster extends Construct {
       },
       ...(!placement.hasNoBalancer && { balancerAddress: placement.address }),
       ...(names.length > 0 && { names: [...names] }),
-      ...(certificate && { namesCertificate: certificate.source }),
+      ...(certificate?.source && { namesCertificate: certificate.source }),
+      ...(clientTls && { clientTls }),
       ...(port !== PORTS.api && { port }),
       settings: {
         performanceMultiplier: props.performanceMultiplier ?? 1,
@@ -162,8 +170,8 @@ export class HaCluster extends Construct {
       dependsOn: placement.dependsOn,
     });
     cluster.addOverride('members', placement.members);
-    const { address } = placement;
-    return { address, url: `https://${names[0] ?? address}:${port}`, cluster: pinned(cluster, 'cluster') };
+    const url = clientTls?.url ?? `https://${names[0] ?? address}:${port}`;
+    return { address, url, cluster: pinned(cluster, 'cluster') };
   }
 }
 

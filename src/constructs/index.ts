@@ -15,7 +15,7 @@ export type {
 } from './aws/index.js';
 export type { AzurePlatform } from './azure/platform.js';
 export type { AzurePlatformProps } from './azure/props.js';
-export { Certificate, type CertificateProps } from './certificate.js';
+export { Certificate, type CertificateProps, type ProxyCertificateProps } from './certificate.js';
 export type { CloudPlatformProps } from './cloud/props.js';
 export { Custody, type PgpCustodyProps, type ShareProps } from './custody.js';
 export { Engine, type EngineFileProps } from './engine.js';

@@ -1,6 +1,8 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
+import type { ClientTls } from '../schema/index.js';
 import type { Audit } from './audit.js';
+import type { Certificate } from './certificate.js';
 import type { Custody } from './custody.js';
 import type { QuorateCluster, QuorateImage } from './l1/index.js';
 import type { SnapshotStorage } from './object-storage.js';
@@ -36,6 +38,8 @@ export interface PlacementRequest {
   readonly names: readonly string[];
   /** Whether clients see a certificate that another CA issued for these names. */
   readonly isNamed: boolean;
+  /** That certificate. */
+  readonly certificate?: Certificate | undefined;
   /** Port of the load balancer. */
   readonly port: number;
   /** The requested seal; undefined for the platform's default. */
@@ -50,6 +54,8 @@ export interface PlacementRequest {
  * @internal
  */
 export interface Placement {
+  /** Set by a platform that serves the certificate's `listener`. */
+  readonly clientTls?: ClientTls | undefined;
   /** Address of the load balancer, at which clients reach the cluster. */
   readonly address: string;
   /** Whether `address` is only that of one of the servers, each of which clients can use. @default false */

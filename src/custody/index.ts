@@ -50,4 +50,11 @@ export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-
 export { selfSigned } from './x509/authority.js';
 export { isBoundTo } from './x509/end-certificate.js';
 export { certificatesOf, pathToRoot, type SignCa } from './x509/issued-chain.js';
-export { acceptableFor, chainOf, namesLacking, requestForNames } from './x509/names-certificate.js';
+export {
+  acceptableFor,
+  chainOf,
+  namesLacking,
+  rejectionByClients,
+  requestForNames,
+  type ServerListener,
+} from './x509/names-certificate.js';

@@ -7,7 +7,7 @@ import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
 import { waitUntil } from '../lib/index.js';
 import type { PlatformClient } from '../platforms/index.js';
-import { hasPortBlock, ipOf, PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
+import { hasPortBlock, ipOf, OPERATOR_PORT, PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
 /** Where clients on this host reach the cluster. */
@@ -31,6 +31,8 @@ export interface Entry {
  */
 export async function entryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
   const entry = await doorOf(environment, spec);
+  // Certificate logins need TLS, and operators trust no CA but the cluster's.
+  if (spec.client_tls) return { ...entry, port: OPERATOR_PORT };
   if (entry.by === 'node' || spec.names_certificate === null) return entry;
   // A CA of others certifies more than this cluster, so the certificate itself is trusted.
   const known = await namesCertificate(environment.working);
@@ -39,7 +41,10 @@ export async function entryOf(environment: Reached, spec: EntrySpec): Promise<En
 }
 
 type Reached = Pick<Environment, 'platformClient' | 'working'>;
-type EntrySpec = Pick<ClusterSpec, 'balancer_address' | 'port' | 'members' | 'names' | 'names_certificate'>;
+type EntrySpec = Pick<
+  ClusterSpec,
+  'balancer_address' | 'port' | 'members' | 'names' | 'names_certificate' | 'client_tls'
+>;
 
 async function doorOf(
   environment: Reached,

@@ -1,6 +1,8 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { execa } from 'execa';
+import { readSpec } from '../cluster/index.js';
 import {
   bundle,
   certificatesOf,
@@ -11,6 +13,7 @@ import {
 } from '../custody/index.js';
 import { howItFailed, inTime, writeFileAtomically } from '../lib/index.js';
 import { type CaLocation, QuorateError, reasonOf } from '../schema/index.js';
+import type { EnvironmentStore } from '../state/index.js';
 import type { EnvironmentPaths } from './paths.js';
 
 /** Limit for the signing command: a deploy does not wait for a person who has to approve a certificate. */
@@ -61,6 +64,7 @@ interface Opened {
   readonly paths: EnvironmentPaths;
   readonly signer: Signer;
   readonly working: WorkingStore;
+  readonly store: EnvironmentStore;
 }
 
 /**
@@ -70,13 +74,15 @@ interface Opened {
  * @returns its path
  */
 export async function publishAuthorities(
-  { paths, signer, working }: Opened,
+  { paths, signer, working, store }: Opened,
   file = join(paths.home, 'ca.pem'),
 ): Promise<string> {
   const { server, anchors } = await signer.authorities();
   const named = await namesCertificate(working);
+  const expected = (await readSpec(store))?.client_tls;
+  const roots = expected ? (expected.roots ?? `${rootCertificates.join('\n')}\n`) : named?.anchor;
   // In a fresh checkout the environment has no directory yet if its store is elsewhere.
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  await writeFileAtomically(file, bundle([...server, ...anchors, ...(named ? [named.anchor] : [])]), { mode: 0o644 });
+  await writeFileAtomically(file, bundle([...server, ...anchors, ...(roots ? [roots] : [])]), { mode: 0o644 });
   return file;
 }

@@ -1,7 +1,9 @@
 import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
+import type { ServerListener } from '../custody/index.js';
 import type { MachineRecord } from '../drivers/index.js';
+import type { ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */
@@ -81,6 +83,8 @@ export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' |
   /** Those that no other environment may have on the host. @default its own address */
   readonly addresses?: HostAddresses;
   readonly gateway: string | null;
+  /** What its server's certificate is verified with. @default only its validity and the name for redirects */
+  readonly client_tls?: ClientTls | null;
   readonly architecture: Architecture;
   /** Directory of its image on this host. */
   readonly imagePath: string;
@@ -92,6 +96,8 @@ export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' |
 
 /** Makes machines in servers that exist, and removes them. */
 export interface Hosting {
+  /** Checks the host's certificate files. @throws QuorateError `QRT-SERVER-CERTIFICATE`; also those of the login */
+  assertCertificate(host: Host, server: ServerListener, signal?: AbortSignal): Promise<void>;
   /**
    * Checks that the host has no node that the store does not list, of this environment or on its addresses.
    *

@@ -8,6 +8,7 @@ import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
 import { peerSealStatus } from './peer-seal.js';
 import { sealType } from './seals.js';
+import { auditFileFailures } from './server-files.js';
 import { snapshotId, snapshotKind, snapshotManifest, snapshotState } from './snapshots.js';
 
 /** Where the engine's API listener stands: `closed` demands the agent's own certificate, `public` serves clients. */
@@ -126,6 +127,9 @@ export const agentStatus = z.object({
     .nullable(),
   /** The certificate of the stack's own names; null or left out when the node has none. Times in ISO 8601. */
   names_certificate: chainSummary.nullable().optional(),
+  /** Set if that is the server's own: its chain (PEM), and why what is in the server's files now is not served. */
+  server_certificate: z.object({ chain: z.string(), failure: z.string().optional() }).optional(),
+  audit_file_failures: auditFileFailures.optional(),
   /** Agents of earlier versions do not send it. */
   peer_seal: peerSealStatus.optional(),
   listener: listenerMode,

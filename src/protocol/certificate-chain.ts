@@ -49,6 +49,21 @@ export function certificatesIn(text: string): X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
+/**
+ * The certificates of a server's file, the leaf first.
+ *
+ * @throws Error when the text is cut off, or the leaf is not valid at this time
+ */
+export function servableChain(text: string, now: number): [X509Certificate, ...X509Certificate[]] {
+  const [leaf, ...issuers] = certificatesIn(text);
+  if (text.replace(/-----BEGIN ([A-Z\d ]+)-----[^-]+-----END \1-----/g, '').includes('-----B'))
+    throw new Error('the certificate file is incomplete');
+  if (leaf === undefined) throw new Error('there is no certificate in PEM (ASCII or UTF-8)');
+  if (now < Date.parse(leaf.validFrom) || now > Date.parse(leaf.validTo))
+    throw new Error(`the certificate is valid only from ${leaf.validFrom} to ${leaf.validTo}`);
+  return [leaf, ...issuers];
+}
+
 /** A root (PEM) under a label that the engine skips: the agent watches its expiry, and clients are not sent it. */
 export function unserved(root: string): string {
   return root.replaceAll(' CERTIFICATE-----', ' TRUSTED CERTIFICATE-----');

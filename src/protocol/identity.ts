@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { environmentName, imageDigest, machineId, tcpPort } from './names.js';
+import { auditFilePath, clientListener } from './server-files.js';
 import { virtualIp } from './virtual-ip.js';
 
 /** The part of a machine's identity that its platform does not know. Nothing in it is secret. */
@@ -29,6 +30,10 @@ export const identitySeed = z.object({
       port: tcpPort,
       /** Whether that port leads to the listener with the certificate of the stack's own names. */
       named: z.boolean(),
+      /** Set if that listener has the server's own certificate, or none. */
+      listener: clientListener.optional(),
+      /** Files of the server that audit devices write to. */
+      audit_files: z.array(auditFilePath).optional(),
     })
     .optional(),
   /** The AWS account that the machine is in; absent elsewhere. */

@@ -20,6 +20,7 @@ export * from './node-fault.js';
 export * from './peer-seal.js';
 export * from './seals.js';
 export * from './secret-shapes.js';
+export * from './server-files.js';
 export * from './slowness.js';
 export * from './snapshot-replicas.js';
 export * from './snapshots.js';

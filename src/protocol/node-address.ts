@@ -10,6 +10,8 @@ export const PORT_BLOCKS = [8210, 8220] as const;
 export const BLOCK_SIZE = 10;
 /** All ports of both blocks. */
 export const BLOCK_PORTS = { first: PORT_BLOCKS[0], last: PORT_BLOCKS[1] + BLOCK_SIZE - 1 } as const;
+/** Leads to the listener with the cluster's own certificate on a server's current node. No node listens there. */
+export const OPERATOR_PORT = BLOCK_PORTS.last;
 
 /** The ports of 127.0.0.1 in which a lab has its blocks, where there is no other loopback address. */
 const LAB = { host: '127.0.0.1', first: 20_000, last: 29_999 } as const;

@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net';
 import * as z from 'zod';
-import { tcpPort } from '../protocol/index.js';
+import { originUrl, serverName, tcpPort } from '../protocol/index.js';
 
 /** A public SSH host key, as in a server's `ssh_host_ed25519_key.pub`. */
 export const sshHostKey = z
@@ -38,6 +38,17 @@ export type Host = z.infer<typeof host>;
 
 /** Connections of this group on a server reach the process that listens on the clients' port, and not the node. */
 export const UNREDIRECTED_GID = 60_799;
+
+/** What clients expect of servers that have their own certificates, or a proxy that terminates TLS. */
+export const clientTls = z.object({
+  /** The URL that they use; null for the IP address of any server. */
+  url: originUrl.nullable(),
+  /** Names that the certificate of every server must have. */
+  names: z.array(serverName),
+  /** The root certificates that they trust, PEM; null if the stack does not specify them. */
+  roots: z.string().nullable(),
+});
+export type ClientTls = z.infer<typeof clientTls>;
 
 /** How much of its host's resources a machine may use. */
 export const machineLimits = z.object({

@@ -8,6 +8,7 @@ import {
   hasPeerSeal,
   QuorateError,
 } from '../../protocol/index.js';
+import { ensurePair } from '../certificate/server-pair.js';
 import { keptOptions } from '../configuration/new-options.js';
 import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { useProxy } from '../proxy.js';
@@ -29,12 +30,13 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
       'Enroll the machine first; a deploy does so.',
     );
   }
+  await ensurePair(node);
   if (request.seal_token) sealToken(node.home).write({ token: request.seal_token });
   if (request.seal_keys) sealKeys(node.home).write({ keys: request.seal_keys });
   keepCredentials(node, request);
   keepSealAuthority(node, request);
   keepStorageCredentials(node.home, request);
-  const isNewCertificate = keepNamesCertificate(node, request);
+  const isNewCertificate = !node.identity.services?.listener && keepNamesCertificate(node, request);
   node.memory.update({ configuration: request.configuration, kept: await keptOptions(node, request.configuration) });
   useProxy(node);
   writeConfiguration(node);

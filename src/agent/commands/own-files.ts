@@ -1,6 +1,7 @@
-import { existsSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AgentStatus, digestOf, PROTOCOL_VERSION } from '../../protocol/index.js';
+import { type AgentStatus, certificatesIn, digestOf, PROTOCOL_VERSION } from '../../protocol/index.js';
+import { auditFileFailuresOf } from '../audit/server-files.js';
 import { servedChain } from '../certificate/served.js';
 import { isEnrolled, type Node } from '../node.js';
 import { signatureOf } from '../state.js';
@@ -8,7 +9,14 @@ import { signatureOf } from '../state.js';
 /** What a node's status says of the files on its disk. */
 type OwnFiles = Pick<
   AgentStatus,
-  'disk' | 'data_bytes' | 'enrolled' | 'configuration' | 'certificate' | 'names_certificate'
+  | 'disk'
+  | 'data_bytes'
+  | 'enrolled'
+  | 'configuration'
+  | 'certificate'
+  | 'names_certificate'
+  | 'server_certificate'
+  | 'audit_file_failures'
 >;
 
 const lastRead = new WeakMap<Node, OwnFiles>();
@@ -36,6 +44,8 @@ function read(node: Node): OwnFiles {
     },
     certificate: certificate(node),
     names_certificate: existsSync(node.home.tls.names) ? servedChain(node, node.home.tls.names) : null,
+    server_certificate: serverCertificate(node),
+    audit_file_failures: auditFileFailuresOf(node.identity),
   };
 }
 
@@ -61,4 +71,10 @@ function certificate(node: Node): AgentStatus['certificate'] {
   if (!isEnrolled(node)) return null;
   const { serial, not_after, limited_by } = servedChain(node, node.home.tls.certificate);
   return { serial, not_after, ...(limited_by && { limited_by }), failure: node.renewalFailure };
+}
+
+function serverCertificate({ identity, home: { tls }, pairFailure }: Node): AgentStatus['server_certificate'] {
+  if (!identity.services?.listener?.tls_cert_file) return undefined;
+  const chain = existsSync(tls.names) ? certificatesIn(readFileSync(tls.names, 'utf8')) : [];
+  return { chain: chain.join(''), failure: pairFailure };
 }

@@ -3,6 +3,7 @@ import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import { nodeCapabilities } from '../../engine/node-capabilities.js';
 import { hclString, type PeerStanza, pluginStanzas, sealStanza } from '../../engine/stanzas.js';
 import {
+  apiAddrOf,
   hostPortOf,
   type IdentityDocument,
   type ImagePlugin,
@@ -59,11 +60,13 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
   const { max_entry_size: size, additions = {} } = configuration;
   const { auditByApi, ceremoniesByListener } = nodeCapabilities(configuration.engine);
   const at = (name: PortName) => hostPortOf(identity.address, name);
+  const clients = identity.services?.listener;
+  const proxiedFrom = [REDIRECTED_FROM, ...(additions.proxied_from ?? [])].join(',');
   return {
     cluster_name: configuration.cluster_name,
-    api_addr: `https://${at('redirected')}`,
-    proxied_from: [REDIRECTED_FROM, ...(additions.proxied_from ?? [])].join(','),
-    names_proxied_from: additions.proxied_from?.join(','),
+    api_addr: apiAddrOf(identity.address, clients),
+    proxied_from: proxiedFrom,
+    names_proxied_from: clients ? proxiedFrom : additions.proxied_from?.join(','),
     log_level: additions.log_level ?? 'info',
     tls_min_version: additions.tls_min_version ?? 'tls12',
     added: additions,
@@ -83,8 +86,8 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     autopilot_interval: `${configuration.autopilot_interval_ms}ms`,
     peers: retryJoin(input),
     closed: listener === 'closed',
-    named: configuration.named && listener === 'public' ? at('named') : undefined,
-    names_file: home.tls.names,
+    named: (configuration.named || clients) && listener === 'public' ? at('named') : undefined,
+    names_file: clients?.tls_cert_file === null ? undefined : home.tls.names,
     ceremony_socket: ceremoniesByListener ? CEREMONY_SOCKET : undefined,
     open: input.open,
     certificate_file: home.tls.certificate,

@@ -15,10 +15,15 @@ type RootCommand = 'start' | 'stop' | 'restart' | 'restart-at-once' | 'reload' |
  * This is the only way in which an agent can have anything done as root.
  */
 export async function askMachine(socket: string, command: RootCommand): Promise<void> {
-  const connection = createConnection(socket);
-  connection.write(`${command}\n`);
-  const answer = (await text(connection)).trim();
+  const answer = await rootAnswer(socket, command);
   if (answer === 'ok') return;
   const what = (OTHERS as Partial<Record<RootCommand, string>>)[command] ?? `${command} its engine`;
   throw new Error(`the machine did not ${what}: ${answer || 'no answer'}`);
+}
+
+/** The whole answer to a command. To `certificate` it is `ok`, then each of the server's two files as a line of base64. */
+export async function rootAnswer(socket: string, command: RootCommand | 'certificate'): Promise<string> {
+  const connection = createConnection(socket);
+  connection.write(`${command}\n`);
+  return (await text(connection)).trim();
 }

@@ -23,7 +23,8 @@ const MOST_CLIENTS = 2_000;
  * forward yet. The stock Go client follows one redirect and takes the second for a success, so the write would be lost.
  */
 export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
-  const { address } = node.identity;
+  const { address, services } = node.identity;
+  const listener = services?.listener ? 'named' : 'api';
   let opening: Promise<string | undefined> | undefined;
   /** All clients that wait share one poll of the engines. */
   const opened = (): Promise<string | undefined> => {
@@ -43,7 +44,7 @@ export function redirectedServer(node: Node, patienceMs = PATIENCE_MS): Server {
     if (location !== address) return handOn(client, node, location);
     // Without a loopback network this is a lab on 127.0.0.1, which is also the address of all its clients.
     const from = os.hasLoopbackNetwork && { localAddress: REDIRECTED_FROM };
-    const engine = connect({ ...listenerOf(address, 'api'), ...from, noDelay: true });
+    const engine = connect({ ...listenerOf(address, listener), ...from, noDelay: true });
     if (from) engine.write(introduction);
     pipeline(client, engine, client, () => engine.destroy());
   });
@@ -98,16 +99,16 @@ async function untilWritable(node: Node, deadlineMs: number): Promise<string | u
  * address, so its connection ends here, with this node's certificate, and its requests go on over a second one. A client certificate
  * gets lost on the way.
  */
-function handOn(client: Socket, { home }: Node, leader: string): void {
-  const { certificate, key, serverCa } = home.tls;
+function handOn(client: Socket, { home, identity }: Node, leader: string): void {
+  const { serverCa, names } = home.tls;
+  const listener = identity.services?.listener;
+  const { certificate, key } = listener ? { certificate: names, key: names } : home.tls;
   // Without HTTP/2 on either side both connections carry the same bytes.
   const alike = { ALPNProtocols: ['http/1.1'], minVersion: 'TLSv1.2' } as const;
-  const opened = new TLSSocket(client, {
-    ...alike,
-    isServer: true,
-    cert: readFileSync(certificate),
-    key: readFileSync(key),
-  });
+  const opened =
+    listener?.tls_cert_file === null
+      ? client
+      : new TLSSocket(client, { ...alike, isServer: true, cert: readFileSync(certificate), key: readFileSync(key) });
   const engine = connectTls({ ...alike, ...listenerOf(leader, 'api'), ca: readFileSync(serverCa) });
   pipeline(opened, engine, opened, () => {
     engine.destroy();

@@ -62,7 +62,7 @@ export class LogWatch {
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
   async poll(own: Leader, now: number): Promise<void> {
     if (own.is_self) return this.forget();
-    const leading = await this.members.leading(own.leader_address);
+    const leading = await this.members.leading(own.leader_cluster_address);
     this.#leaderlessSince = leading === null ? (this.#leaderlessSince ?? now) : null;
     const isLeaderless = this.#leaderlessSince !== null && now - this.#leaderlessSince > LEADERLESS_MS;
     noteFault(this.node, 'leader', isLeaderless ? 'no leader answers it' : null, this.#leaderlessSince);

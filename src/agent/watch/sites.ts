@@ -34,7 +34,7 @@ export async function takeoversToTell(node: Node, above: number): Promise<z.infe
   if (takeovers <= above) return { takeovers: 0 };
   if (recovery === 'apart') return { takeovers };
   const own = await ownLeader(node);
-  const isLed = own !== null && (own.is_self || (await leadsAt(node, own.leader_address)));
+  const isLed = own !== null && (own.is_self || (await leadsAt(node, own.leader_cluster_address)));
   return { takeovers: isLed ? takeovers : 0 };
 }
 
@@ -101,7 +101,7 @@ class LeaderNotes {
     const { node } = this;
     if (!isConcerned(node) || !node.memory.get().follows) return;
     const asked = new Date().toISOString();
-    const leading = await this.#members.leading((await ownLeader(node))?.leader_address ?? '');
+    const leading = await this.#members.leading((await ownLeader(node))?.leader_cluster_address ?? '');
     const index = leading?.leader.raft_committed_index;
     const applied = (await ownLeader(node))?.raft_applied_index ?? 0;
     const before = node.followed;

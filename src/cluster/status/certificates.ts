@@ -1,5 +1,5 @@
 import type { Authorities } from '../../custody/index.js';
-import { type ChainSummary, certificatesIn, lifetimeLeft, type Problem, subjectOf } from '../../schema/index.js';
+import { type ChainSummary, certificatesIn, ipOf, lifetimeLeft, type Problem, subjectOf } from '../../schema/index.js';
 import type { Observation } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
@@ -33,10 +33,9 @@ export function expiringNames(
   { environment, names }: Pick<ClusterSpec, 'environment' | 'names'>,
   now: number,
 ): Problem[] {
-  const shown = nodes.flatMap(({ status }) => status?.names_certificate ?? []);
+  const shown = nodes.flatMap(({ status }) => (status?.server_certificate ? [] : (status?.names_certificate ?? [])));
   const [first] = shown.toSorted((a, b) => Date.parse(a.not_after) - Date.parse(b.not_after));
-  if (first === undefined) return [];
-  if (Date.parse(first.not_after) - now > NOTICE_MS || lifetimeLeft(first, now) > LAST_PART) return [];
+  if (first === undefined || !isOverdue(first, now)) return [];
   const before = first.limited_by ? "Put the CA's renewed certificate in the chain, or in `roots`. " : '';
   return [
     {
@@ -45,6 +44,24 @@ export function expiringNames(
       fix: `${before}Run \`quorate certs renew ${environment}\`; nothing restarts. It says why there is no new one.`,
     },
   ];
+}
+
+/** Servers whose own certificate, or its chain, ends soon or has ended. */
+export function expiringOnServers({ nodes }: Pick<Observation, 'nodes'>, now: number): Problem[] {
+  return nodes.flatMap(({ status }) => {
+    if (!status?.server_certificate || !status.names_certificate || !isOverdue(status.names_certificate, now))
+      return [];
+    const { address, services } = status.identity;
+    return {
+      code: CODE,
+      message: `${services?.listener?.tls_cert_file} on ${ipOf(address)} ${expiryOf(status.names_certificate, now)}`,
+      fix: 'Renew it on that server. Its node serves the new files within 15 seconds.',
+    };
+  });
+}
+
+function isOverdue(chain: ChainSummary, now: number): boolean {
+  return Date.parse(chain.not_after) - now <= NOTICE_MS && lifetimeLeft(chain, now) <= LAST_PART;
 }
 
 /** The CAs that sign, and the external CAs above them, that end soon. No renewal of a certificate helps then. */

@@ -41,6 +41,7 @@ import {
   unshippedAudit,
   wrongClocks,
 } from './problems.js';
+import { serverFileProblems } from './server-files.js';
 import { virtualIpOf, virtualIpProblems } from './virtual-ip.js';
 
 const LIVE = new Set(['active', 'standby']);
@@ -112,6 +113,7 @@ export function statusOf(
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(observation, spec.environment, Date.now()),
     ...expiringNames(observation, spec, Date.now()),
+    ...serverFileProblems(observation, spec, Date.now()),
     ...virtualIpProblems(report, observation),
     ...wrappingProblems(observation),
     ...fullDisks(observation),

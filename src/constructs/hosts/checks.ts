@@ -3,6 +3,7 @@ import { BLOCK_PORTS, blocksOn, type Host, hasPortBlock, host, ipOf, isWithin, P
 import { Entry } from '../entry.js';
 import type { PlacementRequest } from '../placement.js';
 import type { HostProps } from './props.js';
+import type { ListenerProps } from './server-files.js';
 
 /** A host whose properties were checked. */
 export interface CheckedHost extends Host {
@@ -10,6 +11,7 @@ export interface CheckedHost extends Host {
   /** IP addresses, or the server's own with each block of ports. */
   readonly nodeAddresses: readonly string[];
   readonly gateway: string | undefined;
+  readonly props: ListenerProps;
 }
 
 const NAMES: Readonly<Record<string, string>> = { host_key: 'hostKey', identity_file: 'identityFile' };
@@ -60,7 +62,7 @@ function checkedHost(props: HostProps): CheckedHost {
     throw new Error(`The host ${address} has an invalid ${wrong.join('; ')}`);
   }
   if (nodeAddresses === undefined)
-    return { ...data, zone, nodeAddresses: blocksOn(ownAddressOf(props)), gateway: undefined };
+    return { ...data, zone, nodeAddresses: blocksOn(ownAddressOf(props)), gateway: undefined, props };
   if (privateAddress !== undefined)
     throw new Error(`The host ${address} has nodeAddresses, so it needs no privateAddress`);
   if (!Array.isArray(nodeAddresses) || nodeAddresses.length === 0 || !nodeAddresses.every((one) => isIPv4(one))) {
@@ -71,7 +73,7 @@ function checkedHost(props: HostProps): CheckedHost {
   if (gateway !== undefined && !isIPv4(gateway)) {
     throw new Error(`The gateway of the host ${address} is an IPv4 address, received '${gateway}'`);
   }
-  return { ...data, zone, nodeAddresses, gateway };
+  return { ...data, zone, nodeAddresses, gateway, props };
 }
 
 function ownAddressOf({ address, privateAddress = address, gateway }: HostProps): string {

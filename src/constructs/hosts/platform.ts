@@ -2,6 +2,7 @@ import { TerraformLocal, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { STOCK_RECIPE } from '../../platforms/machines/recipe.js';
 import {
+  type ClientTls,
   hasPortBlock,
   hasSecondary,
   ipOf,
@@ -19,6 +20,7 @@ import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js';
 import { assertAdmitted, assertServicesFit, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
+import { auditFilesOf, listenerOn } from './server-files.js';
 
 /** Terraform expression for the hosts, in the stack's order. `quorate doctor` reads this local value. */
 const LISTED = 'local.quorate_hosts';
@@ -41,6 +43,7 @@ export class HostsPlatform implements Platform {
   /** Whether the nodes run as services on their servers' own addresses. */
   readonly #isServices: boolean;
   readonly #access: Access;
+  readonly #auditFiles: readonly string[];
 
   /** @throws Error when a property is wrong, with what to write instead */
   constructor(hosts: readonly HostProps[], props: HostsPlatformProps = {}) {
@@ -55,6 +58,10 @@ export class HostsPlatform implements Platform {
     // The servers' own addresses are not part of a node's identity: another server in the list replaces no other node.
     this.#access = { ...accessOf(props), ...(this.#isServices && props.members === undefined && { members: [] }) };
     if (!this.#isServices) assertAdmitted(this.#hosts, this.#access.members);
+    this.#auditFiles = auditFilesOf(props.auditFiles);
+    if (!this.#isServices && this.#auditFiles.length > 0) {
+      throw new Error("auditFiles needs hosts without nodeAddresses: a container does not see its server's files");
+    }
   }
 
   custodyOf(asked: Custody | undefined): Custody {
@@ -69,7 +76,8 @@ export class HostsPlatform implements Platform {
     if (hasSecondary(slots)) assertBothSitesFit(hosts, slots);
     else assertFit(hosts, slots);
     if (this.#isServices) assertServicesFit(request);
-    const bySlot = slotted(scope, environment, hosts);
+    const bySlot = slotted(scope, request, hosts);
+    const clientTls = this.#clientTls(request, lowestHost(hosts));
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment, onDemand: true }), 'image');
     const operator = pinned(
       new QuorateOperator(scope, 'operator', {
@@ -78,9 +86,10 @@ export class HostsPlatform implements Platform {
       }),
       'operator',
     );
-    const members = this.#machines(scope, request, bySlot, [image, operator]);
+    const members = this.#machines(scope, { ...request, clientTls }, bySlot, [image, operator]);
     return {
-      address: this.#entry?.address ?? lowestAddress(hosts),
+      address: this.#entry?.address ?? addressOf(lowestHost(hosts)),
+      clientTls,
       hasNoBalancer: this.#entry === undefined,
       members: MEMBERS,
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
@@ -90,16 +99,23 @@ export class HostsPlatform implements Platform {
     };
   }
 
+  #clientTls({ certificate, names, port }: PlacementRequest, first: PlacedHost | undefined): ClientTls | undefined {
+    if (!this.#isServices || !certificate?.listener) return undefined;
+    const at = certificate.listener.api_address ?? names[0] ?? this.#entry?.address ?? first?.props.apiAddress ?? null;
+    const url = at === null || at.includes('://') ? at : `https://${at}:${port}`;
+    return { url, names: [...names], roots: certificate.roots ?? null };
+  }
+
   /** One machine and one enrollment per slot, each a block with `for_each`. Returns that of the enrolments. */
   #machines(
     scope: Construct,
-    request: PlacementRequest,
+    request: PlacementRequest & Pick<Placement, 'clientTls'>,
     bySlot: string,
     dependsOn: TerraformResource[],
   ): QuorateMember {
-    const { environment, image, port, isNamed } = request;
+    const { environment, image, port, isNamed, clientTls } = request;
     const endpoint = this.#isServices
-      ? { services: { port, named: isNamed } }
+      ? { services: { port, named: isNamed, ...(this.#auditFiles.length > 0 && { audit_files: this.#auditFiles }) } }
       : this.#entry?.seedFor({ port, isNamed });
     const machines = new QuorateHostedMachine(scope, 'machines', {
       environment,
@@ -113,11 +129,13 @@ export class HostsPlatform implements Platform {
       ...(image.architecture && { architecture: image.architecture }),
       bake: '${jsonencode(quorate_image.image)}',
       seed: JSON.stringify({ ...endpoint, access: this.#access }),
+      ...(clientTls && { clientTls }),
       dependsOn,
       ...REPLACED,
     });
     pinned(machines, 'machines').addOverride('for_each', `\${${bySlot}}`);
-    for (const name of ['login', 'node_addresses']) machines.addOverride(name, `\${each.value.${name}}`);
+    for (const name of ['login', 'node_addresses', ...(clientTls ? ['listener'] : [])])
+      machines.addOverride(name, `\${each.value.${name}}`);
 
     const own = (attribute: string) => `\${quorate_hosted_machine.machines[each.key].${attribute}}`;
     const members = enrolments(scope, request, this.#entry?.address, own);
@@ -129,22 +147,29 @@ export class HostsPlatform implements Platform {
 /** A host, and whether it is in one of `followers.zones`. */
 type PlacedHost = CheckedHost & { readonly follower: boolean };
 
-/** An address that does not depend on the order of the list. Non-voters get no traffic. */
-function lowestAddress(hosts: readonly PlacedHost[]): string {
+const addressOf = (host: PlacedHost | undefined) => ipOf(host?.nodeAddresses[0] ?? '');
+
+/** A host that does not depend on the order of the list. Non-voters get no traffic. */
+function lowestHost(hosts: readonly PlacedHost[]): PlacedHost | undefined {
   const voters = hosts.filter(({ follower }) => !follower);
-  const addresses = (voters.length > 0 ? voters : hosts).map(({ nodeAddresses: [first = ''] }) => ipOf(first));
-  return addresses.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? '';
+  const serving = voters.length > 0 ? voters : hosts;
+  return serving.toSorted((a, b) => addressOf(a).localeCompare(addressOf(b), 'en', { numeric: true }))[0];
 }
 
 /**
  * Declares the hosts and the resource that gives them their slots: only Terraform's state knows which host has which.
  * Returns the Terraform expression for the hosts by slot.
  */
-function slotted(scope: Construct, environment: string, hosts: readonly PlacedHost[]): string {
-  const listed = hosts.map(({ address, zone, nodeAddresses, gateway, follower, ...given }) => {
+function slotted(
+  scope: Construct,
+  { environment, certificate }: PlacementRequest,
+  hosts: readonly PlacedHost[],
+): string {
+  const listed = hosts.map(({ address, zone, nodeAddresses, gateway, follower, props, ...given }) => {
     // cdktf cannot write null into the HCL of a local value.
     const login = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null));
-    return { address, zone, node_addresses: nodeAddresses, gateway, follower, login };
+    const listener = listenerOn(props, certificate?.listener);
+    return { address, zone, node_addresses: nodeAddresses, gateway, follower, login, ...(listener && { listener }) };
   });
   pinned(new TerraformLocal(scope, 'hosts', listed), 'quorate_hosts');
   const slots = new QuorateSlots(scope, 'slots', {

@@ -43,6 +43,17 @@ export interface HostProps {
    * @default that of the server, if it is on the interface of `nodeAddresses`; else none
    */
   readonly gateway?: string;
+  /** Absolute path of its certificate. A change replaces the node. @default that of `Certificate.onServers` */
+  readonly tlsCertFile?: string;
+  /** Absolute path of that certificate's key. A change replaces the node. @default that of `Certificate.onServers` */
+  readonly tlsKeyFile?: string;
+  /**
+   * Where clients are redirected while its node is the leader (`api_addr`), with `Certificate.onServers` or `atProxy`.
+   * A name of this server that its certificate has gets the node's port for redirects, 8215 or 8225. A URL is used as it
+   * is; clients can then be redirected twice while leadership moves. A change replaces the node.
+   * @default its private IP address, or the proxy's URL
+   */
+  readonly apiAddress?: string;
 }
 
 /** Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`. */
@@ -68,6 +79,12 @@ export interface HostsPlatformProps {
    * @default with `nodeAddresses` the private networks, else none
    */
   readonly members?: readonly string[];
+  /**
+   * Files on the servers that your own audit devices write to (`file_path`). They keep their owner and mode, and can be
+   * rotated without a signal. Only without `nodeAddresses`.
+   * @default none: an engine can write only to its node's directory
+   */
+  readonly auditFiles?: readonly string[];
   /** Processor architecture of the servers. @default 'amd64' */
   readonly architecture?: 'amd64' | 'arm64';
 }

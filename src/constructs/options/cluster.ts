@@ -77,6 +77,8 @@ trackOptions('Audit', Audit.prototype, { whenFull: [true] } satisfies FactoriesO
 trackOptions('Certificate', Certificate, {
   fromCommand: [true, { roots: true }],
   fromFiles: [true, true, { roots: true }],
+  onServers: [true, true, { roots: true }],
+  atProxy: [true, { roots: true, remote: true }],
 } satisfies FactoriesOf<typeof Certificate>);
 
 trackOptions('Custody', Custody, {

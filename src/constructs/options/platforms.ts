@@ -102,7 +102,10 @@ export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
       port: true,
       identityFile: true,
       gateway: true,
+      tlsCertFile: true,
+      tlsKeyFile: true,
+      apiAddress: true,
     },
-    { entry: true, operators: true, clients: true, members: true, architecture: true },
+    { auditFiles: true, entry: true, operators: true, clients: true, members: true, architecture: true },
   ],
 };

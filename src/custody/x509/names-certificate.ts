@@ -1,6 +1,14 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type ChainSummary, certificatesIn, reasonOf, summarizeChain } from '../../schema/index.js';
+import {
+  type ChainSummary,
+  type ClientListener,
+  type ClientTls,
+  certificatesIn,
+  ipOf,
+  reasonOf,
+  summarizeChain,
+} from '../../schema/index.js';
 import { clientRejection } from './handshake.js';
 import { invalidAt, pathToRoot, pem } from './issued-chain.js';
 import { ECDSA, exportPrivateKey, loadX509, newKeyPair } from './keys.js';
@@ -61,15 +69,8 @@ export async function acceptableFor(
   if (certificate === undefined) {
     throw new Error(given.length === 0 ? 'there is no certificate in PEM' : 'no certificate matches the private key');
   }
-  const lacking = namesLacking(certificate, names);
-  if (lacking.length > 0) throw new Error(`the certificate is not for ${lacking.join(', ')}`);
-  if (certificate.keyUsage && !certificate.keyUsage.includes(SERVER_USAGE)) {
-    throw new Error('the certificate is not for servers (extended key usage)');
-  }
-  const path = pathToRoot(certificate, given, certificatesIn(roots), now);
-  if (path === undefined) throw new Error(`no chain leads from '${certificate.issuer}' to a root that clients trust`);
-  const invalid = invalidAt(path, now);
-  if (invalid) throw new Error(invalid);
+  assertIssuedFor(certificate, names);
+  const path = trustedPath(certificate, given, roots, now);
   const anchor = path.length > 1 ? path.pop() : certificate;
   const accepted = {
     key: own.export({ type: 'pkcs8', format: 'pem' }).toString(),
@@ -79,6 +80,49 @@ export async function acceptableFor(
   const rejection = await clientRejection(accepted.key, accepted.certificate, accepted.anchor);
   if (rejection) throw new Error(`a TLS client rejects the certificate or its chain: ${rejection}`);
   return accepted;
+}
+
+/** A node that serves the certificate of its server. */
+export interface ServerListener {
+  /** The node's address. */
+  readonly address: string;
+  readonly listener: ClientListener;
+  readonly expected: ClientTls | null;
+}
+
+/** Why clients would reject this chain at the node, also after a redirect; null for no reason. */
+export function rejectionByClients(
+  chain: readonly X509Certificate[],
+  { address, listener, expected }: ServerListener,
+  now: number,
+): string | null {
+  const [leaf] = chain;
+  if (leaf === undefined) return 'there is no certificate in PEM';
+  // A URL may be that of a proxy with its own certificate.
+  const redirected = [listener.api_address ?? ipOf(address)].filter((name) => !name.includes('://'));
+  try {
+    assertIssuedFor(leaf, [...new Set([...(expected?.names ?? []), ...redirected])]);
+    if (expected?.roots) trustedPath(leaf, chain, expected.roots, now);
+    return null;
+  } catch (error) {
+    return `${reasonOf(error)} (its names: ${leaf.subjectAltName ?? 'none'})`;
+  }
+}
+
+function assertIssuedFor(certificate: X509Certificate, names: readonly string[]): void {
+  const lacking = namesLacking(certificate, names);
+  if (lacking.length > 0) throw new Error(`the certificate is not for ${lacking.join(', ')}`);
+  if (certificate.keyUsage && !certificate.keyUsage.includes(SERVER_USAGE)) {
+    throw new Error('the certificate is not for servers (extended key usage)');
+  }
+}
+
+function trustedPath(certificate: X509Certificate, given: readonly X509Certificate[], roots: string, now: number) {
+  const path = pathToRoot(certificate, given, certificatesIn(roots), now);
+  if (path === undefined) throw new Error(`no chain leads from '${certificate.issuer}' to a root that clients trust`);
+  const invalid = invalidAt(path, now);
+  if (invalid) throw new Error(invalid);
+  return path;
 }
 
 /** The certificate with its chain, up to and including the root. */

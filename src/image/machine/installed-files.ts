@@ -1,10 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { quotedWord } from '../../lib/index.js';
 import {
   AGENT_ENVIRONMENT,
   AGENT_FLAGS,
   AGENT_PROGRAM,
   asideFile,
+  auditSpoolOf,
   BLOCK_SIZE,
   CREDENTIALS_PORT,
   ENGINE_VARIABLES,
@@ -16,6 +18,7 @@ import {
   MACHINE_USERS,
   type MachineLayout,
   METADATA_ADDRESS,
+  OPERATOR_PORT,
   PORTS,
   type PortName,
   REDIRECTED_FROM,
@@ -105,12 +108,23 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
   const { environment, machine_id: id, address, access, services } = request.identity;
   if (!access || !services) throw new Error(`the identity of ${id} has no \`access\` or no \`services\``);
   const [layout, name] = [servicesLayout(`${environment}-${id}`), `quorate-${environment}-${id}`];
-  const units = { ...unitsOf(name), prepare: `${name}.service`, filter: `${name}-filter.service` };
+  const units = {
+    ...unitsOf(name),
+    prepare: `${name}.service`,
+    filter: `${name}-filter.service`,
+    audit: `${name}-audit.service`,
+  };
+  const { tls_cert_file: certificate, tls_key_file: key, loopback = false } = services.listener ?? {};
+  const audit = (services.audit_files ?? []).map((file) => {
+    const spool = auditSpoolOf(layout.root, file);
+    return { spool, spools: dirname(spool), directory: dirname(file) };
+  });
   const portOf = (port: PortName) => listenerOf(address, port).port;
   const ports = Object.fromEntries(Object.keys(PORTS).map((port) => [port, portOf(port as PortName)]));
   const paths: Paths = {
     'services/node.service': [`${UNITS}/${units.prepare}`],
     'services/filter.service': [`${UNITS}/${units.filter}`],
+    ...(audit.length > 0 && { 'services/audit.service': [`${UNITS}/${units.audit}`] }),
     'services/filter': [`${layout.root}/filter`],
     'quorate-agent.service': [`${UNITS}/${units.agent}`],
     'quorate-engine.service': [`${UNITS}/${units.engine}`],
@@ -128,12 +142,20 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     trial: trialOf(layout, `${layout.root}/trial`, `${layout.root}/trial-files`),
     ip: ipOf(address),
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
-    endpoint: { port: services.port, to: portOf(services.named ? 'named' : 'api'), probe: PORTS.probe },
+    endpoint: {
+      port: services.port,
+      to: portOf(services.named ? 'named' : 'api'),
+      probe: PORTS.probe,
+      operators: OPERATOR_PORT,
+      loopback,
+    },
     access: {
       operators: access.operators.join(', '),
       clients: access.balancers.join(', '),
       members: access.members.map((network) => `${network}, `).join(''),
     },
+    audit,
+    pair: certificate && [certificate, key ?? certificate].map(quotedWord).join(' '),
     aside: asideFile(layout),
     unredirected: UNREDIRECTED_GID,
     proxied_from: REDIRECTED_FROM,

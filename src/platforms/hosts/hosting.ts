@@ -7,6 +7,7 @@ import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
+import { assertServerCertificate } from './server-certificate.js';
 import { isAbsent, type Servers } from './servers.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
@@ -50,6 +51,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     const identity = identityDocument.parse(seedData);
     const needs = { architecture: request.architecture, addresses: [address], port: identity.services?.port };
     await assertHostReady(shell, needs, waits ? null : address);
+    const listener = identity.services?.listener;
+    if (listener) await assertServerCertificate(shell, { address, listener, expected: request.client_tls ?? null });
     const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);
     const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
     const phase = waits ? 'waiting' : 'started';
@@ -82,6 +85,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     start,
     assertFree: (host, addresses, signal) =>
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
+    assertCertificate: (host, server, signal) =>
+      servers.logIn(host, (shell) => assertServerCertificate(shell, server), { signal }),
     create: (request) =>
       servers.logIn(request.host, (shell) => make(shell, request), { signal: request.signal, patient: true }),
     holders: async () =>

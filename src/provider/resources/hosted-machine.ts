@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
@@ -17,9 +18,11 @@ import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 type Position = Pick<Config, 'environment' | 'host' | 'slot' | 'node_addresses'>;
+type Served = Pick<Config, 'environment' | 'host' | 'login' | 'node_addresses' | 'listener' | 'client_tls'>;
 
 const seed = z.looseObject({
   access: z.looseObject({}),
+  services: z.looseObject({}).optional(),
   virtual_ip: z.looseObject({ address: z.string() }).optional(),
 });
 
@@ -27,10 +30,14 @@ const seed = z.looseObject({
 export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
   plan: async ({ prior, provider, config, signal, set, keep, replace, warn }) => {
     noteEndpoint(provider, config.environment, config.seed);
+    const { host, login, node_addresses, listener, client_tls } = config;
+    const served = { environment: config.environment, host, login, node_addresses, listener, client_tls };
+    if (isKnownAs<Served>(served) && !provider.run.hasApplied && !isDeepStrictEqual(prior?.client_tls, client_tls))
+      await checkCertificate(provider.environment(served.environment), served, signal);
     if (prior === null) {
       if (isKnownAs<Config>(config) && !provider.run.hasApplied)
         await checkHost(provider.environment(config.environment), config, signal);
-      const { environment, host, slot, node_addresses } = config;
+      const { environment, slot } = config;
       const position = { environment, host, slot, node_addresses };
       if (isKnownAs<Position>(position) && !provider.run.hasApplied)
         await assertAddressLeft(provider.environment(position.environment), position);
@@ -95,7 +102,11 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       host,
       addresses: addressesOf(config),
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
-      seed: { ...seedData, access: { ...seedData.access, operator_key: await environment.operatorKey() } },
+      seed: {
+        ...seedData,
+        ...(config.listener && { services: { ...seedData.services, listener: config.listener } }),
+        access: { ...seedData.access, operator_key: await environment.operatorKey() },
+      },
       ...{ imagePath, address, waits, signal, progress },
     });
     await noteImage(environment.paths, config.image);
@@ -157,6 +168,19 @@ async function checkHost(environment: Environment, config: Config, signal: Abort
     ?.assertFree({ ...config.login, address: config.host }, addressesOf(config), signal)
     .catch((error: unknown) => {
       if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
+    });
+}
+
+/** Refuses a plan after which clients would reject the server. If a plan cannot log in to it, the create does that. */
+async function checkCertificate(environment: Environment, config: Served, signal: AbortSignal): Promise<void> {
+  const { listener, client_tls: expected } = config;
+  if (!listener?.tls_cert_file) return;
+  const { hosting } = await environment.clientAt({ type: 'hosts' });
+  const server = { address: config.node_addresses[0] ?? '', listener, expected };
+  await hosting
+    ?.assertCertificate({ ...config.login, address: config.host }, server, signal)
+    .catch((error: unknown) => {
+      if (hasCode(error, 'QRT-SERVER-CERTIFICATE')) throw error;
     });
 }
 

@@ -158,6 +158,11 @@ export const CLUSTER: Rows<StateOf<(typeof quorateCluster)['attributes']>> = {
       roots: { judge: always(OTHER_CA) },
     },
   },
+  client_tls: {
+    name: 'certificate',
+    whole: ({ before, after }) => (before !== null && after !== null ? null : [OTHER_CA]),
+    fields: { url: DERIVED, names: DERIVED, roots: { format: 'hidden', judge: always(OTHER_CA) } },
+  },
   settings: {
     name: '',
     fields: {

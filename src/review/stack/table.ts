@@ -12,6 +12,7 @@ import {
   derived,
   direction,
   type Effect,
+  entries,
   type Group,
   HARMLESS,
   type Leaf,
@@ -42,7 +43,19 @@ const admitted = (name: string, narrower: Effect): Leaf => ({
 
 /** What machines are told when they boot. */
 export const SEED: Rows<IdentitySeed> = {
-  ...derived('environment', 'role', 'slot', 'image', 'services', 'account', 'azure', 'google', 'balancer'),
+  ...derived('environment', 'role', 'slot', 'image', 'account', 'azure', 'google', 'balancer'),
+  services: {
+    name: 'platform',
+    fields: {
+      ...derived('port', 'named', 'listener'),
+      audit_files: {
+        judge: entries({
+          added: weaker('root appends what the engine writes to this file of the server'),
+          removed: weaker('this audit file gets no more lines'),
+        }),
+      },
+    },
+  },
   access: {
     fields: {
       operator_key: DERIVED,
@@ -60,6 +73,10 @@ export const SEED: Rows<IdentitySeed> = {
     fields: { ...derived('address', 'port', 'node_port'), router_id: HARMLESS },
   },
 };
+const NO_TLS = weaker('the clients’ port carries tokens and secrets without TLS');
+const OTHER_SCHEME = breaks('the clients’ port changes between HTTP and HTTPS');
+const isPlain = (listener: unknown) => listener !== null && !field(listener, 'tls_cert_file');
+
 const SEED_TEXT: Group = { name: 'platform', decode: JSON.parse, fields: SEED };
 
 const RUNS = otherCode('the command runs with the credentials of whoever plans or deploys');
@@ -106,6 +123,21 @@ export const TABLE: Table = {
     seed: SEED_TEXT,
     login: { name: 'hosts', fields: { user: HARMLESS, port: HARMLESS, identity_file: HARMLESS, host_key: hostKey } },
     node_addresses: { ...HARMLESS, name: 'hosts.nodeAddresses' },
+    client_tls: DERIVED,
+    listener: {
+      name: 'hosts.listener',
+      whole: ({ before, after }) => {
+        if (isPlain(before) !== isPlain(after)) return [OTHER_SCHEME, ...(isPlain(after) ? [NO_TLS] : [])];
+        return before !== null && after !== null ? null : [];
+      },
+      fields: {
+        // The deploy verifies these against the roots.
+        tls_cert_file: HARMLESS,
+        tls_key_file: HARMLESS,
+        api_address: { judge: always(weaker('redirected clients send their tokens to another address')) },
+        loopback: { judge: direction({ up: breaks('proxies on other machines cannot connect'), down: NO_TLS }) },
+      },
+    },
     gateway: { name: 'hosts.gateway', judge: always(unjudged('the node’s traffic takes another route')) },
   },
   quorateStockMachine: {

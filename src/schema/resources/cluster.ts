@@ -15,6 +15,7 @@ import {
 } from '../../protocol/index.js';
 import { engineOptions } from '../engine-options.js';
 import { authMethod, authPath, autopilotSettings, policyName } from '../engine-settings.js';
+import { clientTls } from '../host.js';
 import { membershipStep } from '../membership-plan.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
@@ -100,6 +101,9 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   }),
   names_certificate: optional(namesCertificateSource, {
     description: 'Source of the certificate that clients see under these names; the cluster’s own when left out.',
+  }),
+  client_tls: optional(clientTls, {
+    description: 'What clients expect, where the machines have a `listener`; instead of `names_certificate`.',
   }),
   port: optional(tcpPort, { description: 'Port of the balancer; 8200 when it is left out.' }),
   settings: optional(clusterSettings, {

@@ -1,6 +1,13 @@
 import * as z from 'zod';
-import { architecture, environmentName, imageDigest, machineId, nodeAddress } from '../../protocol/index.js';
-import { host, hostLogin } from '../host.js';
+import {
+  architecture,
+  clientListener,
+  environmentName,
+  imageDigest,
+  machineId,
+  nodeAddress,
+} from '../../protocol/index.js';
+import { clientTls, host, hostLogin } from '../host.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 
@@ -28,6 +35,13 @@ export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A 
       "Addresses of which it takes a free one: unused IP addresses, or the server's own with the ports 8210 and 8220. It is replaced when its own leaves the list.",
   }),
   gateway: optional(z.ipv4(), { ...fixed, description: 'Its default gateway; without it, that of the server.' }),
+  listener: optional(clientListener, {
+    ...fixed,
+    description: "The clients' listener, with certificate and key files on the server; without files it has no TLS.",
+  }),
+  client_tls: optional(clientTls, {
+    description: 'What that certificate is verified with before the machine is created.',
+  }),
   seed: required(z.string(), {
     ...fixed,
     description: 'JSON with the networks that may connect (`access`), and what else it has to know when it boots.',

@@ -1,6 +1,7 @@
 import { DataResource } from 'cdktf';
 import {
   type AwsPlatformProps,
+  Certificate,
   Custody,
   Engine,
   Entry,
@@ -42,7 +43,29 @@ const onHosts = (first: object, props: object) => ({
   ),
 });
 
+const files = Certificate.onServers('/a', '/b');
+const proxied = (remote: boolean) => Certificate.atProxy('https://vault.example', { remote });
+const onServers = ({ first, auditFiles = [], ...rest }: { first?: object; auditFiles?: string[] }) => ({
+  certificate: files,
+  platform: Platform.hosts(
+    [1, 2, 3].map((n) => ({ address: `10.0.0.${n}`, ...(n === 1 && first) })),
+    { auditFiles },
+  ),
+  ...rest,
+});
+
 export const PLATFORM_EDITS: readonly Case[] = [
+  ...casesOf(
+    (props: object) => onServers(props),
+    [
+      ['hosts.listener', {}, { certificate: proxied(false) }, `${BREAK} ${WEAKER}`, BREAK],
+      ['hosts.listener.tlsCertFile', {}, { first: { tlsCertFile: '/c' } }, '', ''],
+      ['hosts.listener.tlsKeyFile', {}, { first: { tlsKeyFile: '/c' } }, '', ''],
+      ['hosts.listener.apiAddress', {}, { first: { apiAddress: 'a.example' } }, WEAKER, WEAKER],
+      ['hosts.listener.loopback', { certificate: proxied(false) }, { certificate: proxied(true) }, WEAKER, BREAK],
+      ['platform.auditFiles', {}, { auditFiles: ['/var/log/audit.log'] }, WEAKER, WEAKER],
+    ],
+  ),
   ...casesOf(
     (props: object) => ({ platform: Platform.local({ machines: 'nspawn', architecture: 'amd64', ...props }) }),
     [

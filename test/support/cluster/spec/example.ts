@@ -31,6 +31,7 @@ export function spec(ids: readonly string[], change: Partial<ClusterSpec> = {}):
     balancer_address: '127.64.205.100',
     names: null,
     names_certificate: null,
+    client_tls: null,
     port: null,
     settings: clusterSettings.parse({}),
     standby_reads: null,

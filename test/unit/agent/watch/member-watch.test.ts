@@ -20,7 +20,7 @@ async function member(said: Record<string, Answer>) {
   const answer = async (address: string) => {
     const says = said[address];
     if (!says) throw new Error('no answer');
-    return { is_self: false, leader_address: `https://${LEADS}:8205`, ...says };
+    return { is_self: false, leader_cluster_address: `https://${LEADS}:8201`, ...says };
   };
   const own = { leader: () => answer(ME), health: async () => ({ code: 429 }) };
   const engine = {
@@ -76,7 +76,7 @@ describe('a standby', () => {
 
   test('finds a leader that its own engine does not name', async () => {
     await open();
-    const said = { [ME]: { raft_applied_index: 5, leader_address: '' }, [OTHER]: leading(9) };
+    const said = { [ME]: { raft_applied_index: 5, leader_cluster_address: '' }, [OTHER]: leading(9) };
     const { node, watch } = await member(said);
     for (const at of [0, 11 * S]) await watch.poll(at);
     expect(kinds(node)).toEqual(['log']);
