@@ -29,7 +29,7 @@ export async function readPublishedUrls(
     const mounts = (await mountsIn(engine)).filter(publishesUrls);
     const ofType = (wanted: string) => mounts.filter(({ type }) => type === wanted);
     const chosen = [...ofType('identity'), ...ofType('pki').slice(0, scope === 'quick' ? QUICK_PKI_MOUNTS : 0)];
-    const { urls, unread } = await publishedUrls(engine, chosen);
+    const { urls, unread } = await publishedUrls(engine, chosen, 1);
     const others = mounts.filter((mount) => !chosen.includes(mount)).map(({ path }) => path);
     const namespaces = scope === 'observer' ? await readNamespaces(engine) : [];
     return { urls, unread: [...unread, ...others, ...namespaces.map(({ path }) => path)] };

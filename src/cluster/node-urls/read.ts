@@ -43,7 +43,11 @@ export function publishesUrls({ type, namespace, path }: LocatedMount): boolean 
 }
 
 /** Reads the URLs of these mounts. @throws EngineUnreachable */
-export async function publishedUrls(engine: EngineClient, mounts: readonly LocatedMount[]): Promise<PublishedUrls> {
+export async function publishedUrls(
+  engine: EngineClient,
+  mounts: readonly LocatedMount[],
+  atATime = AT_A_TIME,
+): Promise<PublishedUrls> {
   const unread: string[] = [];
   const read = async ({ type, namespace, path }: LocatedMount) => {
     try {
@@ -55,7 +59,7 @@ export async function publishedUrls(engine: EngineClient, mounts: readonly Locat
       return [];
     }
   };
-  return { urls: (await mapLimited(mounts.filter(publishesUrls), read, AT_A_TIME)).flat(), unread: unread.toSorted() };
+  return { urls: (await mapLimited(mounts.filter(publishesUrls), read, atATime)).flat(), unread: unread.toSorted() };
 }
 
 const providerInfo = z.object({ issuer: z.string(), allowed_client_ids: z.array(z.string()).nullish() });

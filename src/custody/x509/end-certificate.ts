@@ -1,6 +1,6 @@
 import type { webcrypto } from 'node:crypto';
-import { isIP } from 'node:net';
-import type { Extension, JsonGeneralNames, JsonName } from '@peculiar/x509';
+import type { JsonGeneralNames, JsonName } from '@peculiar/x509';
+import { NAME_CONSTRAINTS, nameConstraints } from './extensions.js';
 import { ECDSA, loadX509, newSerial, type SigningAuthority, validity } from './keys.js';
 
 /** A signed certificate (PEM), followed by its intermediate certificates if the CA is not a root. */
@@ -63,7 +63,9 @@ export async function signCertificate(
         identifier
           ? new x509.AuthorityKeyIdentifierExtension(identifier.keyId)
           : await x509.AuthorityKeyIdentifierExtension.create(signer.publicKey),
-        ...(profile.issuerFor ? [await nameConstraints(profile.issuerFor)] : []),
+        ...(profile.issuerFor
+          ? [new x509.Extension(NAME_CONSTRAINTS, true, await nameConstraints(profile.issuerFor))]
+          : []),
         ...(profile.names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(profile.names)]),
       ],
     },
@@ -75,35 +77,4 @@ export async function signCertificate(
     not_before: notBefore.toISOString(),
     not_after: notAfter.toISOString(),
   };
-}
-
-const OID = '2.5.29.30';
-
-/**
- * Limits a CA to these DNS names and IP addresses. The extension is critical: software that does not know it rejects
- * the certificate.
- *
- * Go and OpenSSL check every DNS name and IP address in an end certificate against it, for servers and for clients. A
- * permitted DNS name also permits its subdomains. But a certificate without any such name passes, whatever its common
- * name and unit are. So a server that accepts clients by certificates of this CA has to require a DNS name or IP
- * address in them.
- */
-async function nameConstraints(names: readonly string[]): Promise<Extension> {
-  const [{ Extension }, { AsnConvert }, { GeneralName, GeneralSubtree, GeneralSubtrees, NameConstraints }] =
-    await Promise.all([loadX509(), import('@peculiar/asn1-schema'), import('@peculiar/asn1-x509')]);
-  const permitted = [...new Set(names)].toSorted().map((name) => {
-    const kind = isIP(name);
-    const base = kind === 0 ? { dNSName: name } : { iPAddress: `${name}/${kind === 4 ? 32 : 128}` };
-    return new GeneralSubtree({ base: new GeneralName(base) });
-  });
-  const value = AsnConvert.serialize(new NameConstraints({ permittedSubtrees: new GeneralSubtrees(permitted) }));
-  return new Extension(OID, true, value);
-}
-
-/** Whether this CA certificate (PEM) is limited to exactly these names. */
-export async function isBoundTo(certificate: string, names: readonly string[]): Promise<boolean> {
-  const { X509Certificate } = await loadX509();
-  const found = new X509Certificate(certificate).getExtension(OID);
-  if (!found?.critical) return false;
-  return Buffer.from(found.value).equals(Buffer.from((await nameConstraints(names)).value));
 }

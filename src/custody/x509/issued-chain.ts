@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { textOf } from '../../lib/index.js';
 import { certificatesIn, QuorateError, reasonOf, subjectOf, summarizeChain } from '../../schema/index.js';
 import { signCertificate } from './end-certificate.js';
+import { pathLengthOf } from './extensions.js';
 import { clientRejection } from './handshake.js';
 import {
   type AuthorityKind,
@@ -141,12 +142,8 @@ export function pathToRoot(
  * to a root (PEM), and each certificate in it may set a limit.
  */
 export async function roomBelow(path: readonly string[]): Promise<number> {
-  const x509 = await loadX509();
-  const rooms = path.map((one, above) => {
-    const constraints = new x509.X509Certificate(one).getExtension(x509.BasicConstraintsExtension);
-    return (constraints?.pathLength ?? Number.POSITIVE_INFINITY) - above;
-  });
-  return Math.min(...rooms);
+  const limits = await Promise.all(path.map(pathLengthOf));
+  return Math.min(...limits.map((limit, depth) => (limit ?? Number.POSITIVE_INFINITY) - depth));
 }
 
 async function requestOf(name: string, { keys, crypto }: Pick<SigningAuthority, 'keys' | 'crypto'>): Promise<string> {
