@@ -1,5 +1,5 @@
 import type { ClusterSpec } from '../cluster/index.js';
-import { optionsProblem } from '../engine/index.js';
+import { declaredAuditDevices, engineCapabilities, optionsProblem } from '../engine/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
@@ -10,13 +10,11 @@ type Context = Parameters<typeof planMembership>[0];
  *
  * @returns whether they were refused
  */
-export function refuseOptions({ config: { engine_options: options, audit }, error }: Context): boolean {
+export function refuseOptions({ config: { engine_options: options, audit, engine }, error }: Context): boolean {
   if (!isKnownAs<ClusterSpec['engine_options']>(options) || options === null) return false;
   const refuses = !isUnknown(audit) && audit?.when_full === 'refuse';
-  const problem =
-    refuses && Object.keys(options.audit_devices ?? {}).length > 0
-      ? "the engine answers as long as one audit device works, so with another one it would not refuse requests when the log is full: leave out audit_devices or whenFull('refuse')"
-      : optionsProblem(options);
+  const byApi = isKnownAs<ClusterSpec['engine']>(engine) && engineCapabilities(engine).auditByApi;
+  const problem = optionsProblem(options) ?? auditProblem(options, { refuses, byApi });
   if (problem === null) return false;
   error(
     `QRT-ENGINE-OPTIONS: the options of the engine cannot be used: ${problem}`,
@@ -33,4 +31,16 @@ export function refuseOtherTransit({ prior, config: { seal }, error }: Context):
     `QRT-ENGINE-OPTIONS: the cluster of ${prior.environment} cannot move from one transit server to another in one deploy`,
     'Deploy Seal.shamir().after(…) with the current seal first, then the new seal. Nothing was changed.',
   );
+}
+
+function auditProblem(
+  options: NonNullable<ClusterSpec['engine_options']>,
+  { refuses, byApi }: { readonly refuses: boolean; readonly byApi: boolean },
+): string | null {
+  const declared = declaredAuditDevices(options.configuration ?? '');
+  if (byApi && Object.keys(declared).length > 0)
+    return 'this engine has no audit stanza: use audit_devices, or enable the device through its API';
+  return refuses && Object.keys({ ...options.audit_devices, ...declared }).length > 0
+    ? "the engine answers as long as one audit device works, so with another one it would not refuse requests when the log is full: leave out audit_devices or whenFull('refuse')"
+    : null;
 }

@@ -7,8 +7,8 @@ import {
 } from '../../schema/index.js';
 import { engineCapabilities } from '../capabilities.js';
 import { auditSockets } from './audit-sockets.js';
-import { IN_STATE, ownConfiguration } from './own-configuration.js';
-import { type Stanza, writeStanza } from './stanza.js';
+import { declaredAuditDevices, IN_STATE, ownConfiguration } from './own-configuration.js';
+import { isStanza, type Stanza, writeStanza } from './stanza.js';
 
 /** Both the default and the longest lease of both engines, in seconds: 32 days. */
 const ENGINE_LEASE = 768 * 3600;
@@ -21,6 +21,7 @@ export function optionsProblem(options: EngineOptions): string | null {
   if (usual > longest) return `the default lease (${usual} s) exceeds the longest (${longest} s): raise the longest`;
   try {
     ownConfiguration(options.configuration ?? '');
+    declaredAuditDevices(options.configuration ?? '');
     return null;
   } catch (error) {
     return `configuration: ${reasonOf(error)}`;
@@ -50,7 +51,7 @@ export function additionsOf(options: EngineOptions, release: EngineRelease): Eng
     log_level: options.log_level,
     tls_min_version: options.tls_min_version,
     proxied_from: options.proxy_protocol?.from,
-    server: writeStanza({ ...own.server, ...serverOf(options, release) }),
+    server: writeStanza({ ...own.server, ...serverOf(options), audit: auditOf(own.server['audit'], options, release) }),
     storage: writeStanza(own.storage, '  '),
     listener: writeStanza({ ...own.listener, ...listenerOf(options) }, '  '),
     telemetry: writeStanza({ ...own.telemetry, ...telemetry }, '  '),
@@ -59,9 +60,15 @@ export function additionsOf(options: EngineOptions, release: EngineRelease): Eng
   return given.length === 0 ? undefined : Object.fromEntries(given);
 }
 
-function serverOf(options: EngineOptions, release: EngineRelease): Stanza {
+function auditOf(own: Stanza[string], options: EngineOptions, release: EngineRelease): Stanza | undefined {
+  if (engineCapabilities(release).auditByApi) return undefined;
+  const { socket, ...others } = isStanza(own) ? own : ({} as Stanza);
+  const sockets = each(auditSockets(options, false), (device) => ({ options: device }));
+  return { ...others, socket: { ...(isStanza(socket) && socket), ...sockets } };
+}
+
+function serverOf(options: EngineOptions): Stanza {
   const { default_lease_ttl: usual, max_lease_ttl: longest } = options;
-  const declared = engineCapabilities(release).auditByApi ? {} : auditSockets(options, false);
   return {
     log_format: options.log_format,
     // An engine does not start if its own default exceeds the longest lease.
@@ -73,7 +80,6 @@ function serverOf(options: EngineOptions, release: EngineRelease): Stanza {
       lockout_counter_reset: period(counter_reset),
       disable_lockout: disabled,
     })),
-    audit: { socket: each(declared, (device) => ({ options: device })) },
   };
 }
 

@@ -1,3 +1,5 @@
+import * as z from 'zod';
+import type { AuditDevice } from '../client/audit.js';
 import { isStanza, readStanza, type Stanza } from './stanza.js';
 
 /** A user's own configuration, by the places to which it is added. */
@@ -27,7 +29,6 @@ const REFUSED: readonly (readonly [section: string, names: string, fix: string])
   ['', 'max_lease_ttl', option('maxLeaseTtl', 'max_lease_ttl')],
   ['', 'default_max_request_duration', option('maxRequestDuration', 'max_request_duration')],
   ['', 'user_lockout', option('userLockout', 'user_lockout')],
-  ['', 'audit', option('auditDevices', 'audit_devices')],
   ['storage.raft.', 'path node_id retry_join* autopilot_*', OURS],
   ['storage.raft.', 'performance_multiplier', property('performanceMultiplier', 'settings.performance_multiplier')],
   ['storage.raft.', 'max_entry_size max_transaction_size', property('maxEntrySize', 'max_entry_size')],
@@ -71,6 +72,28 @@ export function ownConfiguration(text: string): Sections {
   const { storage, listener, telemetry = {}, ...server } = all;
   if (!isStanza(telemetry)) throw new Error('expected a block: telemetry { … }');
   return { server, storage: only('storage', 'raft', storage), listener: only('listener', 'tcp', listener), telemetry };
+}
+
+const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+const auditStanza = z.strictObject({
+  description: z.string().default(''),
+  local: z.boolean().optional(),
+  options: z.record(z.string(), scalar).default({}),
+});
+const auditStanzas = z.record(z.string(), z.record(z.string().regex(/^(?!quorate-)/), auditStanza));
+
+/** The audit devices in a user's own configuration, by their paths in `sys/audit`. @throws Error for an invalid one */
+export function declaredAuditDevices(text: string): Record<string, AuditDevice> {
+  const { data } = auditStanzas.safeParse(readStanza(text)['audit'] ?? {});
+  if (!data)
+    throw new Error('audit: expected audit "TYPE" "PATH" { options { … } }, whose path does not begin with quorate-');
+  const devices = Object.entries(data).flatMap(([type, ofType]) =>
+    Object.entries(ofType).map(([path, { description, options }]) => [
+      path.replace(/\/?$/, '/'),
+      { type, description, options },
+    ]),
+  );
+  return Object.fromEntries(devices);
 }
 
 function refusals(content: Stanza, section: string): readonly string[] {

@@ -6,8 +6,8 @@ import { deployedProject } from '../../support/cli/project.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 test('the authorities can be written in a fresh checkout, whose environment has no directory yet', async () => {
-  const { signer, paths, working } = (await deployedProject()).environment;
+  const { signer, paths, working, store } = (await deployedProject()).environment;
   const home = join(await temporaryDir(), '.quorate', 'test');
-  const file = await publishAuthorities({ signer, working, paths: { ...paths, home } });
+  const file = await publishAuthorities({ signer, working, store, paths: { ...paths, home } });
   expect(await readFile(file, 'utf8')).toContain('BEGIN CERTIFICATE');
 });
