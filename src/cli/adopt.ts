@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
+import { OpStateStore } from '../cluster/index.js';
 import { EngineClient } from '../engine/index.js';
+import { environmentOf } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { archivedShares } from '../operations/adopt/archived-keys.js';
 import { wayToRoot } from '../operations/adopt/compatibility.js';
@@ -12,14 +14,18 @@ import { joinOutsideJob, type MixedReport } from '../operations/adopt/join.js';
 import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
-import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { adoptInPlace, type InPlaceOptions, leaveInPlace, readStack } from './adopt/in-place.js';
+import { giveShare } from './adopt/secrets.js';
+import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, runCommand, runOrFail } from './exit.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
 import { writeShares } from './unseal/write-shares.js';
 
-interface Options extends DayTwoOptions {
+interface Options extends InPlaceOptions {
+  readonly inPlace: boolean;
+  readonly share?: string;
   readonly snapshot?: string;
   readonly exportShares?: string;
   readonly from?: string;
@@ -31,6 +37,7 @@ interface Options extends DayTwoOptions {
 }
 
 /**
+ * `quorate adopt ENV --in-place` takes a running cluster over on its own servers;
  * `quorate adopt --plan --from URL` inspects a cluster that Quorate did not make;
  * `quorate adopt ENV --snapshot FILE` restores a snapshot file into the waiting machines of ENV;
  * `quorate adopt ENV --join URL`, then `--take-over`, has the machines join it while it serves.
@@ -38,9 +45,13 @@ interface Options extends DayTwoOptions {
 export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = new Command('adopt')
     .description(
-      'import a cluster into standby machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it runs',
+      'take over a running cluster on its own servers, or import one into standby machines: from a snapshot file (also after the store was lost or the cluster destroyed), or by joining it while it runs',
     )
-    .argument('[environment]', "environment whose stack has standbyOf: 'outside'")
+    .argument('[environment]', "environment; except with --in-place, its stack has standbyOf: 'outside'")
+    .option('--in-place', "take over the cluster that runs on the stack's servers, without downtime", false)
+    .option('--yes', 'with --in-place: do not ask for confirmation', false)
+    .option('--holders', 'with --in-place and --leave: wait for holders to send their shares with --share', false)
+    .option('--share <code>', 'send your share to the command that printed this code')
     .option('--snapshot <file>', 'snapshot that Quorate took, or that `vault operator raft snapshot save` wrote')
     .option(
       '--export-shares <directory>',
@@ -52,7 +63,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
       'after --join, once clients use the new machines: remove the other members, and move leadership once',
       false,
     )
-    .option('--leave', 'after --join: remove the machines from that cluster again', false)
+    .option('--leave', 'undo --join or --in-place: return the cluster to its old members, with the current data', false)
     .option(
       '--from <url>',
       'with --plan: inspect this cluster with the token in VAULT_TOKEN, and list what adopting it requires',
@@ -72,13 +83,18 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
         '\nWith --snapshot the original is neither contacted nor changed: stop it before clients use the new one.',
     );
   return dayTwoOptions(command).action(async (name: string | undefined, options: Options) => {
-    const { snapshot, exportShares, from, join, takeOver, leave } = options;
+    const { snapshot, exportShares, from, join, takeOver, leave, inPlace, share } = options;
     if (from !== undefined && options.plan) return await inspect(io, from, options);
-    const ways = [snapshot !== undefined, join !== undefined, takeOver, leave].filter(Boolean).length;
+    const ways = [snapshot !== undefined, join !== undefined, takeOver, leave, inPlace, share !== undefined].filter(
+      Boolean,
+    ).length;
     if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
       return await runCommand(io, EXIT.failed, async () => {
         throw incomplete();
       });
+    if (inPlace) return await runOrFail(io, () => adoptInPlace(io, input, name, options));
+    if (share !== undefined)
+      return await runOrFail(io, async () => giveShare(io, input, (await readStack(io, name)).first, share));
     if (snapshot === undefined) return await live(io, input, name, options);
     const file = resolve(io.cwd, snapshot);
     if (exportShares !== undefined) return await exportArchived(io, name, file, exportShares, options);
@@ -107,19 +123,23 @@ function exportArchived(io: CommandIO, name: string, file: string, to: string, {
 function incomplete(): QuorateError {
   return new QuorateError(
     'QRT-ADOPT',
-    'expected an environment and one of --snapshot FILE, --join URL, --take-over and --leave; or --plan and --from URL',
+    'expected an environment and one of --in-place, --snapshot FILE, --join URL, --take-over and --leave; or --plan and --from URL',
     'See what a cluster needs first: VAULT_TOKEN=… quorate adopt --plan --from https://vault.example.com:8200.',
   );
 }
 
 /** Joins a running cluster, takes it over, or leaves it again. */
 async function live(io: CommandIO, input: ShareInput, name: string, options: Options): Promise<void> {
-  const { join, takeOver } = options;
+  const { join, takeOver, leave } = options;
+  // A store that cannot be read is reported below.
+  const record = await inPlaceRecord(io, name).catch(() => undefined);
+  if (record && leave) return await leaveInPlace(io, input, name, options, record);
   const cluster = new MixedCluster(io.env['VAULT_TOKEN'] || io.env['BAO_TOKEN'] || '');
   const run = <R>(prepare: DayTwoCommand<R>['prepare'], render: DayTwoCommand<R>['render']) =>
     runDayTwo(io, name, options, {
       kind: 'adopt',
       prepare: (environment, spec) => {
+        if (record) throw onlyInPlace(name);
         assertToken(cluster.token, `Give a root token of the cluster. ${wayToRoot(spec.engine)}`);
         return prepare(environment, spec);
       },
@@ -138,6 +158,18 @@ async function live(io: CommandIO, input: ShareInput, name: string, options: Opt
   } finally {
     await cluster.close();
   }
+}
+
+async function inPlaceRecord({ cwd }: CommandIO, name: string) {
+  return (await new OpStateStore(environmentOf(cwd, name).store).read()).inPlace;
+}
+
+function onlyInPlace(name: string): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    `the nodes of ${name} share their servers with an old installation`,
+    `Use \`quorate adopt ${name} --in-place\`. Nothing was changed.`,
+  );
 }
 
 function assertToken(token: string | undefined, fix: string): asserts token is string {

@@ -46,6 +46,8 @@ interface Options {
   readonly local?: boolean;
   readonly rebuildState?: boolean;
   readonly allowOlder?: boolean;
+  /** Whether another command runs it, which shows its own plan and result. */
+  readonly isStep?: boolean;
 }
 
 const HELP = `
@@ -94,6 +96,12 @@ function localOption(): Option {
   return new Option('--local', "the stack's local copy ENV-rehearsal, in containers on this host");
 }
 
+/** Deploys without asking, for a command whose plan was approved. Only a failure is reported. Returns whether it succeeded. */
+export async function deployAsStep(io: CommandIO, name: string): Promise<boolean> {
+  const options = { autoApprove: true, json: false, details: false, isStep: true };
+  return (await deploy({ ...io, print: io.note }, name, options)) === EXIT.done;
+}
+
 async function deploy(io: CommandIO, name: string, options: Options): Promise<number> {
   // The constructs read it during synthesis, in another process.
   if (options.local) process.env[LOCAL_COPY] = '1';
@@ -130,15 +138,17 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
     },
   });
   const end = async (result: DeployResult, applied?: Applied) =>
-    tell(io, options.json, {
-      name,
-      review,
-      result,
-      isLab: isNewLab(plan),
-      firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(io, environment, plan) : [],
-      applied,
-      outputs: applied?.outputs ?? outputsOf(plan),
-    });
+    options.isStep && (result === 'applied' || result === 'nothing')
+      ? EXIT.done
+      : tell(io, options.json, {
+          name,
+          review,
+          result,
+          isLab: isNewLab(plan),
+          firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(io, environment, plan) : [],
+          applied,
+          outputs: applied?.outputs ?? outputsOf(plan),
+        });
   try {
     // Terraform cannot apply a plan that has errors. They have been shown already.
     if (plan.complaint !== null) return await end('failed');
@@ -150,7 +160,7 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
     const refusal = approved === null ? blocked : unapproved(approved, review);
-    if (!options.json && (approved === null || refusal !== null)) {
+    if (!options.json && ((approved === null && !options.isStep) || refusal !== null)) {
       const colour = io.interactive && !io.env['NO_COLOR'];
       io.print(wrap((await render(review, 'terminal', { colour, details: options.details })).trimEnd(), io.columns));
       await noteHolders(io, plan);

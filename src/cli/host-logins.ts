@@ -1,11 +1,19 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { hasTerminal } from '../lib/index.js';
-import { type Host, type HostsSite, host } from '../schema/index.js';
+import { type Host, type HostsSite, hasPortBlock, host, ipOf } from '../schema/index.js';
 import type { SynthesisedStack } from '../terraform/synthesis.js';
 
 const withHosts = z.object({
-  locals: z.object({ quorate_hosts: z.array(z.object({ address: z.string(), login: z.looseObject({}).optional() })) }),
+  locals: z.object({
+    quorate_hosts: z.array(
+      z.object({
+        address: z.string(),
+        node_addresses: z.array(z.string()).default([]),
+        login: z.looseObject({}).optional(),
+      }),
+    ),
+  }),
 });
 
 const withMachines = z.object({
@@ -38,4 +46,13 @@ export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd:
 export function hostsIn(configuration: unknown): Host[] {
   const listed = withHosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
   return listed.flatMap(({ address, login }) => host.safeParse({ ...UNSET, ...login, address }).data ?? []);
+}
+
+/** Those of them whose nodes run on the server's own address, each with that address. */
+export function serversIn(configuration: unknown): { readonly host: Host; readonly ip: string }[] {
+  const listed = withHosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
+  return hostsIn(configuration).flatMap((one) => {
+    const own = listed.find(({ address }) => address === one.address)?.node_addresses.find(hasPortBlock);
+    return own === undefined ? [] : { host: one, ip: ipOf(own) };
+  });
 }

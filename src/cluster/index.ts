@@ -59,6 +59,7 @@ export { nodeOf } from './plan/context.js';
 export { isInSync } from './plan/gate.js';
 export {
   askRollback,
+  awaitsTakeover,
   beginOperation,
   custodyRefusal,
   joiningProblem,
@@ -77,6 +78,7 @@ export {
   problemAtPlanTime,
   type RollbackRequest,
   stackRefusal,
+  takeoverProblem,
   unknownLeader,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';

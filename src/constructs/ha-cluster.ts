@@ -5,7 +5,9 @@ import { assetsDir, readImageInputs } from '../image/index.js';
 import {
   entrySize,
   imageDigestOf,
+  isInPlace,
   isRehearsal,
+  OUTSIDE,
   PORTS,
   serverName,
   tcpPort,
@@ -163,6 +165,7 @@ export class HaCluster extends Construct {
       ...catalogueOf(plugins),
       ...(props.hook === undefined ? {} : { hook: hookOf(props.hook) }),
       ...(props.standbyOf !== undefined && { standbyOf: standbyOf(originalName(stack, props.standbyOf), environment) }),
+      ...(isInPlace(process.env) && { standbyOf: OUTSIDE }),
       allowUnknownVersionPair: props.allowUnknownVersionPair ?? false,
       members: {},
       ...(placement.hosts && { hosts: placement.hosts }),

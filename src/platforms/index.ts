@@ -9,6 +9,6 @@ export {
   writeSite,
 } from './choose.js';
 export type { Faults, Hosting, ListedMachine, Machine, PlatformClient } from './client.js';
-export { hasRecordOf } from './machine-registry.js';
+export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
 export { ALLOW_OLDER, DELETED_SERVERS, DEPLOYING, REBUILD_STATE } from './variables.js';

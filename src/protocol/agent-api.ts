@@ -60,8 +60,8 @@ export const joinRequest = z.object({
   non_voter: z.boolean(),
   /** The leader's `takeovers`; left out for none. */
   takeovers: z.number().int().optional(),
-  /** For a leader that Quorate did not create: its API address, and the CA of its certificate (PEM). */
-  outside: z.object({ api_addr: z.string(), ca: z.string() }).optional(),
+  /** For a leader that Quorate did not create: its API address, the CA of its certificate (PEM), and a name in it. */
+  outside: z.object({ api_addr: z.string(), ca: z.string(), server_name: z.string().optional() }).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequest>;
 

@@ -28,6 +28,7 @@ export async function join(node: Node, request: JoinRequest): Promise<void> {
       leader_api_addr: request.outside?.api_addr ?? `https://${hostPortOf(request.leader.address, 'api')}`,
       // The nodes of one server have the same IP address in their certificates.
       ...(hasPortBlock(request.leader.address) && !request.outside && { leader_tls_servername: request.leader.id }),
+      ...(request.outside?.server_name && { leader_tls_servername: request.outside.server_name }),
       leader_ca_cert: request.outside?.ca ?? readFileSync(node.home.tls.serverCa, 'utf8'),
       retry,
       ...(request.non_voter ? { non_voter: true } : {}),

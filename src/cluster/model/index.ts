@@ -1,5 +1,6 @@
 export * from './desired.js';
 export * from './hosts.js';
+export * from './in-place.js';
 export { type LoginFailure, loginProblem } from './login-failure.js';
 export * from './observed.js';
 export * from './operation-state.js';

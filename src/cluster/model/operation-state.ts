@@ -1,4 +1,5 @@
 import type { SealType } from '../../schema/index.js';
+import type { InPlaceRecord } from './in-place.js';
 
 /** What operations remember of one node, because no single observation shows it. Times are in ms since the epoch. */
 export interface NodeRecord {
@@ -108,6 +109,8 @@ export interface JoiningRecord {
   readonly stabilization: string;
   /** Its shares, encrypted to the lab's own key. None where people keep them. */
   readonly messages: readonly string[];
+  /** Whether its members run on the servers of our nodes. @default false */
+  readonly isInPlace?: boolean;
 }
 
 /** One server of the Raft configuration. */
@@ -163,6 +166,8 @@ export interface OperationState {
   readonly movedTo: string | null;
   /** The foreign cluster that our machines are members of, or are about to join. */
   readonly joining: JoiningRecord | null;
+  /** The installation that was on the servers before their nodes. @default none */
+  readonly inPlace?: InPlaceRecord | undefined;
   /** Whether the nodes of the secondary site are to vote, and those of the first to follow: after a failover. */
   readonly secondLeads: boolean;
   /** Nodes that may have data from before a failover. Nothing that they say counts until they are wiped. */

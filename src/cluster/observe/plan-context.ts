@@ -195,12 +195,13 @@ export async function forgetLostNodes(
   given: readonly string[] = [],
 ): Promise<void> {
   const memory = new OpStateStore(access.store, () => lock.assertHeld());
-  const { nodes, lastServers, declaredLost, secondLeads, stale } = await memory.read();
+  const { nodes, lastServers, declaredLost, secondLeads, stale, inPlace } = await memory.read();
   const ids = [...Object.keys(nodes), ...lastServers.map(({ id }) => id)];
   await memory.write({
     ...NO_OP_STATE,
     secondLeads,
     stale,
+    inPlace,
     nodes: Object.fromEntries(ids.map((id) => [id, NO_NODE_RECORD])),
     declaredLost: [...new Set([...declaredLost, ...given])],
   });

@@ -2,7 +2,7 @@ export { askRollback, type RollbackRequest } from './ask-roll-back.js';
 export { beginOperation } from './begin.js';
 export { list, type PlanContext, planContextOf } from './context.js';
 export { decide } from './decide.js';
-export { joiningProblem } from './joining.js';
+export { awaitsTakeover, joiningProblem, takeoverProblem } from './joining.js';
 export { noteObservation } from './memory.js';
 export { noteAfterStep, noteBeforeStep, type StepOutcome } from './memory-step.js';
 export { plan, planned } from './plan.js';

@@ -1,6 +1,7 @@
 import { deployCommand, OUTSIDE, type Problem, peerKeysNeeded, type StatusReport } from '../../schema/index.js';
 import { isTakingOver, type Observed, quorumOf } from '../model/index.js';
 import { list } from '../plan/context.js';
+import { awaitsTakeover, takeoverProblem } from '../plan/joining.js';
 import { hasUsableData } from '../plan/node-state.js';
 import { sharesNeeded } from '../plan/stages/unseal.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
@@ -14,6 +15,7 @@ export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Pr
   if (recovery?.quorum) return recovering(spec, recovery.node, nodes);
   if (isTakingOver(observed.opState)) return takingOver(spec);
   if (recovery !== null || movedTo !== null || joining !== null) return null;
+  if (awaitsTakeover(observed)) return takeoverProblem(spec.environment);
   return (
     waiting(spec, observed, nodes) ??
     lostSite(spec, observed, nodes) ??

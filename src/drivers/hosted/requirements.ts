@@ -4,6 +4,7 @@ import {
   BLOCK_PORTS,
   hasPortBlock,
   ipOf,
+  isInPlace,
   type KeyWrapping,
   PORTS,
   QuorateError,
@@ -105,7 +106,7 @@ command -v ss > /dev/null || exit 0
 [ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
 blocks=$(seq ${BLOCK_PORTS.first} ${BLOCK_PORTS.last})
 [ ! -d ${SERVICES_HOME} ] || blocks=
-for port in ${port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
+for port in ${isInPlace(process.env) ? '' : port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
 }
 
 /** Sends no PIN, and stores nothing in a TPM. A container has the tools and the HSM's library in its image. */

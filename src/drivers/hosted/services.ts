@@ -189,6 +189,13 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     await this.shell.run(`update the packet filter of ${this.name.id}`, script);
   }
 
+  /** Sends new connections of the clients' port to its agent, which holds each until the cluster accepts writes. */
+  async holdClients(isOn: boolean): Promise<void> {
+    const { root } = this.#layout;
+    const script = `${isOn ? 'touch' : 'rm -f'} ${root}/holding\nsync ${root}\nsh ${root}/filter`;
+    await this.shell.run(`update the packet filter of ${this.name.id}`, script);
+  }
+
   async start(): Promise<void> {
     const { root, program } = this.#layout;
     const script = `${LOCK}

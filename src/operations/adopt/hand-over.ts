@@ -13,11 +13,13 @@ import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
 import type { Adopted } from './from-snapshot.js';
+import type { OldServer } from './in-place/old-server.js';
+import { takeOverServer } from './in-place/port-handover.js';
 import { remember, restoreSettings } from './join.js';
 import { hasAdopted, keepKeys } from './keys.js';
 import { joiningOf } from './leave.js';
 import { type AdoptionContext, giveVotes, type RunContext, takeOut, votesLast } from './members.js';
-import { type MixedCluster, type MixedView, votesAfter } from './mixed-cluster.js';
+import { leavingOrder, type MixedCluster, type MixedView, votesAfter } from './mixed-cluster.js';
 
 /** The result of taking a running cluster over. */
 export interface HandedOver extends Adopted {
@@ -40,14 +42,19 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
       const took_ms = Math.round(performance.now() - began);
       return { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, took_ms, stop };
     };
-    const isOurs = (await hasAdopted(context)) && (await joiningOf(context).catch(() => null)) === null;
-    if (isOurs) return { steps: [joinRemaining], conclude };
+    const isOurs =
+      (cluster.isInPlace || (await hasAdopted(context))) && (await joiningOf(context).catch(() => null)) === null;
+    if (isOurs) return { steps: [...cluster.oldServers.map(masking), joinRemaining], conclude };
     const joining = await joiningOf(context);
     const adoption: AdoptionContext = { cluster, joining };
     const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
-    const view = await onceReady(context, adoption, nodes, { voting: !votesLast(context) });
+    const votesNow = votesLast(context) || cluster.isInPlace;
+    const view = await onceReady(context, adoption, nodes, { voting: !votesNow });
     const others = view.members.map(({ id }) => id).filter((id) => !nodes.includes(id));
-    const ordered = others.toSorted((a, b) => Number(a === view.leader) - Number(b === view.leader));
+    // An old process that is no member any more may still have to be stopped.
+    const ordered = leavingOrder(view, [
+      ...new Set([...cluster.oldServers.map(({ record }) => record.nodeId), ...others]),
+    ]);
     let manifest: SnapshotManifest | undefined;
     const steps: JobStep[] = [
       {
@@ -57,17 +64,20 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
           manifest = await untilIntact(ctx, () => taken(ctx, adoption));
         },
       },
-      ...(votesLast(context) ? [voting(adoption, view, nodes)] : []),
-      ...ordered.map(
-        (node, index): JobStep => ({
-          step: { type: node === view.leader ? 'remove-leader' : 'remove', node },
+      ...(votesNow ? [voting(adoption, view, nodes)] : []),
+      ...ordered.map((node, index): JobStep => {
+        const old = cluster.oldServers.find(({ record }) => record.nodeId === node);
+        return {
+          step: old
+            ? { type: 'take-over-server', server: old.host.address, unit: old.record.unit }
+            : { type: node === view.leader ? 'remove-leader' : 'remove', node },
           reason: votesAfter(view, { joined: nodes, left: ordered.slice(0, index + 1) }),
           run: async (ctx) => {
-            await onceReady(ctx, adoption, nodes, { voting: true });
-            await takeOut(ctx, adoption, node);
+            const now = await onceReady(ctx, adoption, nodes, { voting: true });
+            await (old ? takeOverServer(ctx, adoption, old, now) : takeOut(ctx, adoption, node));
           },
-        }),
-      ),
+        };
+      }),
       {
         step: { type: 'set-up-logins', environment: context.spec.environment },
         reason:
@@ -89,6 +99,14 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
       },
     ];
     return { steps, conclude: (ctx) => conclude(ctx, joining.members) };
+  };
+}
+
+function masking(old: OldServer): JobStep {
+  return {
+    step: { type: 'take-over-server', server: old.host.address, unit: old.record.unit },
+    reason: 'in case it was started again',
+    run: () => old.stopAndMask(),
   };
 }
 
@@ -122,7 +140,7 @@ async function onceReady(
   throw new QuorateError(
     'QRT-ADOPT',
     `${missing.join(', ')} ${missing.length === 1 ? 'is not a healthy' : 'are not healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
-    'Run `quorate adopt ENV --join URL` again: it continues where it stopped. No other member was removed.',
+    `Run \`quorate adopt ENV ${cluster.isInPlace ? '--in-place' : '--join URL'}\` again: it continues where it stopped. No other member was removed.`,
   );
 }
 

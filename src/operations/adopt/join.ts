@@ -36,13 +36,18 @@ export function joinOutsideJob(
     const { access, spec } = context;
     const known = (await new OpStateStore(access.store).read()).joining;
     if (known === null) await assertWaits(context);
-    const clusterId = await identify(cluster.server(from.address, from.ca));
+    const { isInPlace, oldServers } = cluster;
+    const first = oldServers[0]?.engine ?? cluster.server(from.address, from.ca);
+    const clusterId = isInPlace && known ? known.clusterId : await identify(first);
     if (known !== null && known.clusterId !== clusterId) throw another(known, clusterId);
     const view = await cluster.observe(context, { ...from, clusterId });
-    if (known === null) await assertFits(context, view);
-    const joining = { ...(known ?? (await joiningRecord(view, clusterId))), ...from };
-    const nodes = membersOf(spec).map(({ machine_id }) => machine_id);
-    const left = await notArrived(context, view, nodes);
+    // In place, this was checked before the nodes were created.
+    if (known === null && !isInPlace) await assertFits(context, view);
+    const joining = { ...(known ?? (await joiningRecord(view, clusterId))), ...from, isInPlace };
+    const nodes = membersOf(spec)
+      .map(({ machine_id }) => machine_id)
+      .toSorted((a, b) => Number(!cluster.alongside(a)) - Number(!cluster.alongside(b)));
+    const left = await notArrived(context, view, nodes, isInPlace);
     const { t: threshold, type } = await view.engine.sealStatus();
     // Machines with an auto-seal unseal by themselves, and people keep their recovery shares.
     let shares: readonly string[] | undefined = type === 'shamir' ? undefined : [];
@@ -64,18 +69,27 @@ export function joinOutsideJob(
           run: async (ctx) => await bringIn(ctx, adoption, node, await given(ctx)),
         }),
       ),
-      {
-        step: { type: 'let-take-traffic', nodes: left, vote: !votesLast(context) },
-        reason: votesLast(context)
-          ? `all are in sync and passed a test write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
-          : `all are in sync and passed a test write: ${votesAfter(view, { joined: left })}`,
-        run: async (ctx) => {
-          if (!votesLast(ctx)) await giveVotes(ctx, adoption, left);
-          for (const node of left) await (await access.platform.agent(node)).setAdmitted(true);
-        },
-      },
+      ...(isInPlace ? [] : [takingTraffic(context, adoption, view, left)]),
     ];
     return { steps: left.length === 0 ? [] : steps, conclude: async (ctx) => await reportOf(ctx, adoption) };
+  };
+}
+
+function takingTraffic(
+  context: JobContext,
+  adoption: AdoptionContext,
+  view: MixedView,
+  nodes: readonly string[],
+): JobStep {
+  return {
+    step: { type: 'let-take-traffic', nodes, vote: !votesLast(context) },
+    reason: votesLast(context)
+      ? `all are in sync and passed a test write; they vote once they take the cluster over: ${votesAfter(view, {})} until then`
+      : `all are in sync and passed a test write: ${votesAfter(view, { joined: nodes })}`,
+    run: async (ctx) => {
+      if (!votesLast(ctx)) await giveVotes(ctx, adoption, nodes);
+      for (const node of nodes) await (await ctx.access.platform.agent(node)).setAdmitted(true);
+    },
   };
 }
 
@@ -95,7 +109,8 @@ export async function remember({ access, lock }: RunContext, joining: JoiningRec
   await new OpStateStore(access.store, () => lock.assertHeld()).update((opState) => ({ ...opState, joining }));
 }
 
-async function joiningRecord(
+/** What is recorded of a cluster before its membership changes. */
+export async function joiningRecord(
   { engine, members }: MixedView,
   clusterId: string,
 ): Promise<Omit<JoiningRecord, 'address' | 'ca'>> {
@@ -110,17 +125,28 @@ async function joiningRecord(
   };
 }
 
-/** The nodes that have no vote, where they get one before the takeover, or no traffic yet. */
-async function notArrived(context: JobContext, view: MixedView, nodes: readonly string[]): Promise<string[]> {
-  const { access } = context;
-  const arrived = view.members.filter(({ voter }) => voter || votesLast(context)).map(({ id }) => id);
-  const admitted = await Promise.all(
-    nodes.map(async (node) => (await (await access.platform.agent(node)).status()).admitted),
-  );
-  return nodes.filter((node, index) => !arrived.includes(node) || admitted[index] !== true);
+/**
+ * The nodes that have no vote, where they get one before the takeover, or no traffic yet. In place they get both during
+ * the takeover, and a vote shows that all were verified.
+ */
+async function notArrived(
+  context: JobContext,
+  view: MixedView,
+  nodes: readonly string[],
+  isInPlace: boolean,
+): Promise<string[]> {
+  const hasArrived = async (node: string) => {
+    const member = view.members.find(({ id }) => id === node);
+    const { admitted, listener, engine } = await (await context.access.platform.agent(node)).status();
+    if (isInPlace) return member?.voter && listener === 'public' && engine.sealed === false;
+    return member && (member.voter || votesLast(context)) && admitted;
+  };
+  const arrived = await Promise.all(nodes.map(hasArrived));
+  return nodes.filter((_, index) => !arrived[index]);
 }
 
-function recording(joining: JoiningRecord): JobStep {
+/** The step from which on deploys are refused. */
+export function recording(joining: JoiningRecord): JobStep {
   return {
     step: { type: 'record-foreign-cluster', cluster: joining.clusterId },
     reason: 'from now on no deploy initializes or destroys these machines',
@@ -131,7 +157,8 @@ function recording(joining: JoiningRecord): JobStep {
 /** Path of the audit device that works on every machine. */
 const BRIDGE = 'quorate-joining';
 
-function addingAudit({ cluster, joining }: AdoptionContext): JobStep {
+/** The step that lets members on either side become the leader. */
+export function addingAudit({ cluster, joining }: AdoptionContext): JobStep {
   return {
     step: { type: 'add-audit-device', device: BRIDGE },
     reason:

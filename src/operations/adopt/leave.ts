@@ -4,7 +4,7 @@ import { QuorateError } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { type MixedReport, remember, reportOf, restoreSettings } from './join.js';
 import { type AdoptionContext, type RunContext, takeOut, votesLast } from './members.js';
-import { type MixedCluster, votesAfter } from './mixed-cluster.js';
+import { leavingOrder, type MixedCluster, votesAfter } from './mixed-cluster.js';
 
 /**
  * Autopilot of an engine that nobody tuned looks every 2 s and acts every 10 s. A member that is removed just after it
@@ -28,7 +28,7 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<MixedReport>
     if (others.length === 0) throw alone(joining);
     if (votesLast(context) && nodes.includes(view.leader)) throw leads(joining, view.leader);
     const inside = nodes.filter((node) => view.members.some(({ id }) => id === node));
-    const ordered = inside.toSorted((a, b) => Number(a === view.leader) - Number(b === view.leader));
+    const ordered = leavingOrder(view, inside);
     return {
       steps: [
         ...ordered.map((node, index) => ({
@@ -36,14 +36,7 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<MixedReport>
           reason: votesAfter(view, { left: ordered.slice(0, index + 1) }),
           run: (ctx: RunContext) => takeOut(ctx, adoption, node),
         })),
-        {
-          step: { type: 'wipe', nodes },
-          reason: 'once autopilot cannot add them again; then they are standby machines again',
-          run: async (ctx) => {
-            await staysWithout(ctx, adoption, nodes);
-            for (const node of nodes) await (await ctx.access.platform.agent(node)).wipe();
-          },
-        },
+        wiping(adoption, nodes),
         {
           step: { type: 'set-back-cluster' },
           reason: 'its own stabilization time applies again, and the audit device for these machines is disabled',
@@ -55,6 +48,18 @@ export function leaveOutsideJob(cluster: MixedCluster): Preparation<MixedReport>
       ] satisfies JobStep[],
       conclude: async (ctx) => await reportOf(ctx, adoption),
     };
+  };
+}
+
+/** The step that empties nodes which have left. */
+export function wiping(adoption: AdoptionContext, nodes: readonly string[]): JobStep {
+  return {
+    step: { type: 'wipe', nodes },
+    reason: 'once autopilot cannot add them again; then they are standby machines again',
+    run: async (ctx) => {
+      await staysWithout(ctx, adoption, nodes);
+      for (const node of nodes) await (await ctx.access.platform.agent(node)).wipe();
+    },
   };
 }
 

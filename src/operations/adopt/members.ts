@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { addressOf, awaitOpenRequests, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
+import { type JoinRequest, nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
 import type { MixedCluster, MixedView } from './mixed-cluster.js';
 
@@ -34,7 +34,7 @@ const ELECTION_MS = 30_000;
 /** Time for the first log of an engine that an interrupted run left loading. */
 const LOADING_MS = 10_000;
 /** A large store takes minutes to arrive. */
-const ARRIVAL_MS = 15 * 60_000;
+export const ARRIVAL_MS = 15 * 60_000;
 /** Autopilot gives votes at most this late: the stabilization time and two rounds of engines that nobody tuned. */
 const VOTES_MS = 3 * 60_000;
 /** Entries that a node may be behind, or this part of the log. */
@@ -62,17 +62,29 @@ export async function bringIn(
       await agent.wipe();
       await view.engine.raft.removePeer(node);
     }
-    const { address } = view.engine;
-    await agent.join({
-      leader: { id: view.leader, address: nodeAt(address) },
-      non_voter,
-      ...(view.ca !== null && { outside: { api_addr: address, ca: view.ca } }),
-    });
+    await agent.join({ ...joinTarget(adoption.cluster, view, node), non_voter });
   }
   if (shares.length > 0) await unseal(ctx, node, shares, isMember ? LOADING_MS : 0);
   await agent.open();
   await unseal(ctx, node, shares, 0);
   await prove(ctx, adoption, node);
+}
+
+/**
+ * Whom a node asks to join. An old installation may listen only on loopback, so a node asks the one on its own server,
+ * and later nodes ask a node that is a member. Standbys forward the request.
+ */
+function joinTarget(cluster: MixedCluster, view: MixedView, node: string): Pick<JoinRequest, 'leader' | 'outside'> {
+  const isMember = (node: string) => view.members.some(({ id }) => id === node);
+  const own = cluster.alongside(node);
+  if (own && isMember(own.record.nodeId)) return { leader: own.node, outside: own.joinTarget };
+  const joined = cluster.oldServers.find((server) => isMember(server.node.id));
+  if (joined) return { leader: joined.node };
+  const { address } = view.engine;
+  return {
+    leader: { id: view.leader, address: nodeAt(address) },
+    ...(view.ca !== null && { outside: { api_addr: address, ca: view.ca } }),
+  };
 }
 
 /** Has autopilot hold back the votes of joiners, for as long as it can. */
@@ -132,7 +144,8 @@ export async function giveVotes(ctx: RunContext, adoption: AdoptionContext, node
   }
 }
 
-async function awaitVotes(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
+/** Waits until all of these nodes are healthy voters. */
+export async function awaitVotes(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
   const voting = async () => {
     const { members } = await adoption.cluster.observe(ctx, adoption.joining);
     const voters = members.filter(({ voter, healthy }) => voter && healthy === true).map(({ id }) => id);
@@ -143,26 +156,36 @@ async function awaitVotes(ctx: RunContext, adoption: AdoptionContext, nodes: rea
 }
 
 /**
- * Takes a member out of the Raft configuration. One that leads gives up leadership first, and stays for a moment: it
- * forwards the requests of clients that it had redirected. Does nothing when it is not a member.
+ * Moves leadership away from this node, if it has it. The node then stays for a moment: it forwards the requests of
+ * clients that it had redirected.
  */
-export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
+export async function withOtherLeader(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<MixedView> {
   const observe = () => adoption.cluster.observe(ctx, adoption.joining);
   let view = await observe();
-  if (view.leader === node) {
-    view = await ledFor(ctx, adoption, STEP_DOWN_SLEEP);
-    if (view.leader === node) await awaitOpenRequests(ctx, node, view.engine);
-    view = await observe();
-    if (view.leader === node) await view.engine.stepDown();
-    const next = async () => {
-      const observed = await observe();
-      return observed.leader === node ? undefined : observed;
-    };
-    const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: ctx.signal });
-    if (moved === undefined) throw notReached(`${node} did not give up leadership`);
-    view = moved;
-    await delay(REDIRECTED_MS, undefined, { signal: ctx.signal });
-  }
+  if (view.leader !== node) return view;
+  view = await readyToMove(ctx, adoption, node);
+  if (view.leader === node) await view.engine.stepDown();
+  const next = async () => {
+    const observed = await observe();
+    return observed.leader === node ? undefined : observed;
+  };
+  const moved = await waitUntil(next, { deadlineMs: ELECTION_MS, intervalMs: 200, signal: ctx.signal });
+  if (moved === undefined) throw notReached(`${node} did not give up leadership`);
+  await delay(REDIRECTED_MS, undefined, { signal: ctx.signal });
+  return await observe();
+}
+
+/** The cluster once leadership may move from this node (law 6). */
+export async function readyToMove(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<MixedView> {
+  const { leader, engine } = await ledFor(ctx, adoption, STEP_DOWN_SLEEP);
+  if (leader === node) await awaitOpenRequests(ctx, node, engine);
+  return await adoption.cluster.observe(ctx, adoption.joining);
+}
+
+/** Takes a member out of the Raft configuration, after its leadership. Does nothing when it is not a member. */
+export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
+  const observe = () => adoption.cluster.observe(ctx, adoption.joining);
+  const view = await withOtherLeader(ctx, adoption, node);
   await view.engine.raft.removePeer(node);
   const gone = async () => ((await observe()).members.some(({ id }) => id === node) ? undefined : true);
   if (await waitUntil(gone, { deadlineMs: ELECTION_MS, intervalMs: 300, signal: ctx.signal })) return;
@@ -184,6 +207,6 @@ function notReached(what: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-REACHED',
     what,
-    'Check the logs of both sides, and whether each reaches the other on ports 8200 and 8201; then run the same command again. `quorate adopt ENV --leave` removes the machines again.',
+    'Check the logs of both sides, and whether each reaches the other on their API and cluster ports; then run the same command again. `quorate adopt ENV --leave` removes the machines again.',
   );
 }

@@ -1,7 +1,15 @@
-import { type JobContext, type JoiningRecord, quorumOf, type RaftServer, toleranceOf } from '../../cluster/index.js';
+import {
+  type JobContext,
+  type JoiningRecord,
+  quorumOf,
+  type RaftServer,
+  toleranceInHosts,
+  toleranceOf,
+} from '../../cluster/index.js';
 import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { nodeAt, QuorateError } from '../../schema/index.js';
+import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
+import type { OldServer } from './in-place/old-server.js';
 
 /** Time for an election. Engines that nobody tuned take up to ten seconds to notice that their leader is gone. */
 const LEADER_MS = 40_000;
@@ -18,6 +26,8 @@ export interface MixedView {
   readonly ledFor: number;
   readonly appliedIndex: number;
   readonly members: readonly RaftServer[];
+  /** The IP address of the server of each member and node, where they can share one. @default they cannot */
+  readonly hosts?: Readonly<Record<string, string>>;
   /** The leader's client, with the person's token. */
   readonly engine: EngineClient;
   /** The CA of the leader's certificate; null when it is one of our machines. */
@@ -31,8 +41,23 @@ export interface MixedView {
 export class MixedCluster {
   readonly #outside = new Map<string, EngineClient>();
 
-  /** @param token a root token of that cluster; it stays in the memory of this process */
-  constructor(readonly token: string) {}
+  /**
+   * @param token a root token of that cluster; it stays in the memory of this process
+   * @param oldServers its own members, if they run on the servers of our nodes. @default they run elsewhere
+   */
+  constructor(
+    readonly token: string,
+    readonly oldServers: readonly OldServer[] = [],
+  ) {}
+
+  get isInPlace(): boolean {
+    return this.oldServers.length > 0;
+  }
+
+  /** The old installation on the server of this node, if there is one. */
+  alongside(node: string): OldServer | undefined {
+    return this.oldServers.find((server) => server.node.id === node);
+  }
 
   /** A server that is not ours, with the person's token. */
   server(address: string, ca: string): EngineClient {
@@ -45,7 +70,9 @@ export class MixedCluster {
 
   /** Closes the connections to servers that are not ours. */
   async close(): Promise<void> {
-    await Promise.all([...this.#outside.values()].map((client) => client.close()));
+    await Promise.all(
+      [...this.#outside.values(), ...this.oldServers.map(({ engine }) => engine)].map((client) => client.close()),
+    );
     this.#outside.clear();
   }
 
@@ -63,31 +90,39 @@ export class MixedCluster {
 
   async #find({ access }: JobContext, { address, ca, clusterId }: ClusterAddress): Promise<MixedView | undefined> {
     const machines = (await access.platform.machines()).filter(({ state }) => state === 'running');
-    const ours = new Map<string, EngineClient>(
-      await Promise.all(
-        machines.map(async (machine) => {
-          const client = await access.logins.connect('operator', machine.address);
-          return [machine.address, client.withToken(this.token)] as const;
-        }),
-      ),
+    const ours = await Promise.all(
+      machines.map(async (machine) => (await access.logins.connect('operator', machine.address)).withToken(this.token)),
     );
-    const reported = await Promise.all(
-      [this.server(address, ca), ...ours.values()].map((client) =>
-        client.leader({ deadlineMs: ANSWER_MS }).then(
-          ({ leader_address }) => leader_address,
-          () => '',
-        ),
-      ),
-    );
-    for (const leader of new Set(reported.filter((one) => one !== ''))) {
-      const own = URL.canParse(leader) ? ours.get(nodeAt(leader)) : undefined;
-      const engine = own ?? this.server(leader, ca);
-      const health = await engine.health({ deadlineMs: ANSWER_MS }).catch(() => null);
-      if (health?.code !== 200 || health.body?.cluster_id !== clusterId) continue;
-      return await viewOf(engine, health, own === undefined ? ca : null).catch(unlessPassing);
-    }
-    return undefined;
+    const others = this.isInPlace ? this.oldServers.map(({ engine }) => engine) : [this.server(address, ca)];
+    // The address that a leader advertises may be that of a proxy, or lead to another node by now.
+    const found =
+      (await activeOf([...ours, ...others], clusterId)) ??
+      (this.isInPlace ? undefined : await activeOf(await this.#advertised([...ours, ...others], ca), clusterId));
+    if (found === undefined) return undefined;
+    const view = await viewOf(found.engine, found.health, ours.includes(found.engine) ? null : ca).catch(unlessPassing);
+    if (view === undefined || !machines.some((one) => one.host !== undefined && hasPortBlock(one.address))) return view;
+    const hosts = [
+      ...[...view.members, ...machines].map((one) => [one.id, ipOf(one.address)]),
+      ...this.oldServers.map(({ record }) => [record.nodeId, record.ip]),
+    ];
+    return { ...view, hosts: Object.fromEntries(hosts) };
   }
+
+  /** The leaders that these servers name. */
+  async #advertised(servers: readonly EngineClient[], ca: string): Promise<EngineClient[]> {
+    const answers = await Promise.all(servers.map((one) => one.leader({ deadlineMs: ANSWER_MS }).catch(() => null)));
+    return [...new Set(answers.flatMap((one) => one?.leader_address || []))].map((one) => this.server(one, ca));
+  }
+}
+
+/** The first of these servers to answer as the active node of this cluster. */
+async function activeOf(servers: readonly EngineClient[], clusterId: string) {
+  const ask = async (engine: EngineClient) => {
+    const health = await engine.health({ deadlineMs: ANSWER_MS });
+    if (health.code !== 200 || health.body?.cluster_id !== clusterId) throw new Error('it is not active');
+    return { engine, health };
+  };
+  return await Promise.any(servers.map(ask)).catch(() => undefined);
 }
 
 /** A leader that is about to change fails to answer; one that refuses the token continues doing so. */
@@ -131,12 +166,33 @@ async function viewOf(engine: EngineClient, { body }: Health, ca: string | null)
   };
 }
 
-/** Voters, and how many of them may fail, once these nodes vote and those do not: "5 voters, 2 may fail". */
+/** Voters, and how many of them or of their servers may fail, once these nodes vote and those do not. */
 export function votesAfter(
-  { members }: Pick<MixedView, 'members'>,
+  { members, hosts }: Pick<MixedView, 'members' | 'hosts'>,
   { joined = [], left = [] }: { readonly joined?: readonly string[]; readonly left?: readonly string[] },
 ): string {
   const now = members.filter(({ voter }) => voter).map(({ id }) => id);
-  const voters = new Set([...now, ...joined].filter((id) => !left.includes(id))).size;
-  return `${voters} ${voters === 1 ? 'voter' : 'voters'}, of which ${toleranceOf(voters, voters)} may fail (quorum ${quorumOf(voters)})`;
+  const ids = [...new Set([...now, ...joined])].filter((id) => !left.includes(id));
+  const voters = ids.length;
+  const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+  const servers = hosts && ids.map((id) => hosts[id] ?? id);
+  const where = servers ? ` on ${counted(new Set(servers).size, 'server')}` : '';
+  const tolerance = servers ? toleranceInHosts(voters, servers) : toleranceOf(voters, voters);
+  return `${counted(voters, 'voter')}${where}, of which ${tolerance} may fail (quorum ${quorumOf(voters)})`;
+}
+
+/** Whether the other healthy voters are a quorum while this member is stopped and still counts. */
+export function survivesStop({ members }: Pick<MixedView, 'members'>, node: string): boolean {
+  const voters = members.filter(({ voter }) => voter);
+  return voters.filter(({ id, healthy }) => id !== node && healthy === true).length >= quorumOf(voters.length);
+}
+
+/** The order in which these nodes leave: those that are down first (law 3), and the leader last (law 6). */
+export function leavingOrder(
+  { members, leader }: Pick<MixedView, 'members' | 'leader'>,
+  nodes: readonly string[],
+): string[] {
+  const rank = (node: string) =>
+    node === leader ? 2 : Number(members.some(({ id, healthy }) => id === node && healthy !== false));
+  return nodes.toSorted((a, b) => rank(a) - rank(b));
 }

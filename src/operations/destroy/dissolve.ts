@@ -40,16 +40,21 @@ export async function concludeDissolution(environment: Environment, signal: Abor
   const { store } = environment;
   const members = (await (await environment.platformClient()).machines()).filter(({ role }) => role === 'member');
   const spec = await readSpec(store);
-  if (members.length > 0 || !spec) return;
+  if (members.length > 0) return;
+  const memory = new OpStateStore(store);
+  const { inPlace, ...opState } = await memory.read();
+  // An adoption may have been given up before its deploy got as far as the cluster.
+  if (inPlace) await memory.write(opState);
+  if (!spec) return;
   const sealed = new SealedStore(store, spec.name);
-  const isOver = (await new OpStateStore(store).read()).dissolved || isUnconfirmed(await sealed.read());
+  const isOver = opState.dissolved || isUnconfirmed(await sealed.read());
   if (!isOver) return;
   const conclude = async () => {
     if (await sealed.read()) await sealed.apply({ event: 'archive', reason: 'the cluster was destroyed' });
     if (hasPeerSeal(spec)) await deletePeerSeal(store);
     await deleteSpec(store);
     await deletePause(store);
-    await new OpStateStore(store).write(NO_OP_STATE);
+    await memory.write(NO_OP_STATE);
   };
   // The last machines are destroyed at the same time, and each may find that it was the last one.
   await operate(environment, 'destroy', signal, conclude, { wait: TOGETHER_MS });

@@ -21,6 +21,7 @@ import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from 
 import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
 import { withFindings } from './findings.js';
+import { returnedProcesses } from './old-process.js';
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
@@ -57,7 +58,11 @@ export async function readStatus(
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
     : ofCluster.problems;
   const context = { environment: ofCluster.environment, observation: observed.observation, authorities, isOlder };
-  const { problems, notes } = withFindings([...ofNodes, ...sealedNamespaces(observed.namespaces)], context);
+  const returned = await returnedProcesses(environment, observed.observation.observed);
+  const { problems, notes } = withFindings(
+    [...ofNodes, ...returned, ...sealedNamespaces(observed.namespaces)],
+    context,
+  );
   const report = { ...ofCluster, healthy: problems.length === 0, problems };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;

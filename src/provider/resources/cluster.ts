@@ -1,5 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterSpec, describeHolders, lostSlots, type Observation, OpStateStore } from '../../cluster/index.js';
+import {
+  awaitsTakeover,
+  type ClusterSpec,
+  describeHolders,
+  lostSlots,
+  type Observation,
+  OpStateStore,
+} from '../../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
@@ -98,6 +105,8 @@ export const cluster = defineResource(quorateCluster).handledBy({
     return {
       ...cluster_id,
       ...protection,
+      // After `adopt --leave` the nodes have no cluster, and nothing to protect.
+      ...(awaitsTakeover(observed.observation.observed) && { cluster_id: '', deletion_protection: false }),
       ...restoredSince(prior, observed.spec, observed.observation),
       ...restoredFromEscrow(prior, observed.spec, observed.observation),
       converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,

@@ -133,6 +133,8 @@ const WORDS: Words = {
   'set-back-cluster': () => "restore the cluster's original settings",
   'take-foreign-snapshot': ({ cluster }) => `take a snapshot of cluster ${cluster}`,
   'remove-leader': ({ node }) => `move leadership from ${node}, and remove it`,
+  'take-over-server': ({ server, unit }) => `move the clients of ${server} to its node, and stop and mask ${unit}`,
+  'restart-old-unit': ({ server, unit }) => `start ${unit} on ${server}, and join it to the cluster`,
   'set-up-logins': ({ environment }) => `set up the logins of ${environment}`,
   'check-as-deploy': ({ environment }) => `check it as any deploy of ${environment} does`,
 

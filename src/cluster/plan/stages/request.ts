@@ -1,7 +1,7 @@
 import { deployCommand, destroyCommand } from '../../../schema/index.js';
 import { votingOf } from '../../model/index.js';
 import { refused, type Stage } from '../decision.js';
-import { joiningProblem } from '../joining.js';
+import { awaitsTakeover, joiningProblem, takeoverProblem } from '../joining.js';
 
 const SIZES = [1, 3, 5, 7];
 
@@ -9,7 +9,7 @@ const SIZES = [1, 3, 5, 7];
  * Refuses sizes that make no good cluster, and any deploy during a recovery, while the machines join a cluster that
  * Quorate did not create, or after the cluster was taken over.
  */
-export const checkRequest: Stage = ({ desired, opState, voters }) => {
+export const checkRequest: Stage = ({ desired, observed, opState, voters }) => {
   if (opState.recovery !== null) {
     const { node, by, since } = opState.recovery;
     return refused(
@@ -28,6 +28,8 @@ export const checkRequest: Stage = ({ desired, opState, voters }) => {
   if (opState.joining !== null) {
     return { kind: 'refused', problem: joiningProblem(opState.joining, desired.environment) };
   }
+  if (awaitsTakeover(observed) && !desired.standby)
+    return { kind: 'refused', problem: takeoverProblem(desired.environment) };
   const ids = votingOf(
     desired.nodes.map((node) => node.id),
     opState,

@@ -1,0 +1,188 @@
+import {
+  type ClusterSpec,
+  type InPlaceRecord,
+  type JobContext,
+  membersOf,
+  NO_OP_STATE,
+  OpStateStore,
+  problemError,
+  takeoverProblem,
+} from '../../../cluster/index.js';
+import { bundle, policyDocuments } from '../../../custody/index.js';
+import { AUDIT_DEVICE, EngineError, engineCapabilities } from '../../../engine/index.js';
+import { waitUntil } from '../../../lib/index.js';
+import { CERTIFICATE_MOUNT, hostPortOf, QuorateError, RENEWAL_MOUNT } from '../../../schema/index.js';
+import type { Job, JobStep, Preparation } from '../../job/job.js';
+import { opensAnywhere } from '../compatibility.js';
+import { addingAudit, joiningRecord, type MixedReport, recording, reportOf, restoreSettings } from '../join.js';
+import { wiping } from '../leave.js';
+import { type AdoptionContext, ARRIVAL_MS, awaitVotes, type RunContext } from '../members.js';
+import { leavingOrder, type MixedCluster, type MixedView, tokenRefused, votesAfter } from '../mixed-cluster.js';
+import { type OldServer, THROUGH_SSH } from './old-server.js';
+import { handBackServer } from './port-handover.js';
+
+const START_MS = 60_000;
+
+/**
+ * Returns the cluster with its current data to the old installation, during or after a takeover. The old units join it
+ * again, then the nodes leave one by one and are wiped. A later run continues an interrupted one.
+ *
+ * @param ask returns a threshold of shares; only called for Shamir, and only if an old unit has to be started
+ * @throws QuorateError `QRT-ADOPT` when the old installation cannot run the cluster; nothing was changed then
+ */
+export function handBackJob(
+  cluster: MixedCluster,
+  record: InPlaceRecord,
+  ask: (threshold: number) => Promise<readonly string[]>,
+): Preparation<MixedReport> {
+  return async (context): Promise<Job<MixedReport>> => {
+    const { access, spec } = context;
+    const known = (await new OpStateStore(access.store).read()).joining;
+    assertUnchanged(spec, record, cluster.oldServers);
+    const clusterId = known?.clusterId ?? (await adoptedId(context));
+    const view = await cluster.observe(context, { ...THROUGH_SSH, clusterId });
+    if (!(await view.engine.token.lookupSelf()).policies.includes('root')) throw tokenRefused(undefined);
+    const joining = known ?? { ...(await joiningRecord(view, clusterId)), ...THROUGH_SSH, isInPlace: true };
+    const adoption: AdoptionContext = { cluster, joining };
+    const stopped = await stoppedOf(cluster, view);
+    for (const old of stopped) await old.assertStartable(record.engine);
+    const { t: threshold, type } = await view.engine.sealStatus();
+    const oldIds = cluster.oldServers.map((old) => old.record.nodeId);
+    const nodes = leavingOrder(
+      view,
+      membersOf(spec).map(({ machine_id }) => machine_id),
+    );
+    const steps: JobStep[] = [
+      ...(known === null ? [recording(joining)] : []),
+      ...((await needsBridge(context, view)) ? [addingAudit(adoption)] : []),
+      ...stopped.map(
+        (old): JobStep => ({
+          step: { type: 'restart-old-unit', server: old.host.address, unit: old.record.unit },
+          reason: 'it gets the current data, and no clients yet',
+          run: async (ctx) => await rejoin(ctx, adoption, old, type === 'shamir' ? await ask(threshold) : []),
+        }),
+      ),
+      {
+        step: { type: 'let-vote', nodes: oldIds },
+        reason: `once they are in sync: ${votesAfter(view, { joined: oldIds })}`,
+        run: (ctx) => awaitVotes(ctx, adoption, oldIds),
+      },
+      ...nodes.map(
+        (node, index): JobStep => ({
+          step: { type: 'leave-foreign-cluster', node, cluster: clusterId },
+          reason: votesAfter(view, { joined: oldIds, left: nodes.slice(0, index + 1) }),
+          run: async (ctx) => {
+            await awaitVotes(ctx, adoption, oldIds);
+            await handBackServer(ctx, adoption, node);
+          },
+        }),
+      ),
+      wiping(adoption, nodes.toSorted()),
+      {
+        step: { type: 'set-back-cluster' },
+        reason: "Quorate's logins, policies and audit device are removed, and autopilot has its old settings",
+        run: (ctx) => release(ctx, adoption, record),
+      },
+    ];
+    return { steps, conclude: (ctx) => reportOf(ctx, adoption) };
+  };
+}
+
+async function adoptedId({ access, spec }: JobContext): Promise<string> {
+  const keys = await access.sealed.read();
+  if (keys?.state === 'confirmed') return keys.cluster_id;
+  throw problemError(takeoverProblem(spec.environment));
+}
+
+function assertUnchanged({ engine, seal }: ClusterSpec, record: InPlaceRecord, found: readonly OldServer[]): void {
+  const gone = record.servers.filter(({ ip }) => found.every((old) => old.record.ip !== ip));
+  const [now, then] = [engine, record.engine].map(({ name, version }) => `${name} ${version}`);
+  const changes = [
+    ...(now === then ? [] : [`the cluster runs ${now} instead of ${then}`]),
+    ...(seal.type === record.seal ? [] : [`its seal is ${seal.type} instead of ${record.seal}`]),
+    ...gone.map(({ ip }) => `${ip} is no longer one of its servers`),
+  ];
+  if (changes.length === 0) return;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `the old installation cannot run this cluster any more: ${changes.join('; ')}`,
+    'Undo that change first, or restore a snapshot into an installation of the current version and seal. Nothing was changed.',
+  );
+}
+
+/** The old installations that are not unsealed members. */
+async function stoppedOf({ oldServers }: MixedCluster, { members }: MixedView): Promise<OldServer[]> {
+  const answers = await Promise.all(oldServers.map(({ engine }) => engine.sealStatus().catch(() => null)));
+  return oldServers.filter(
+    ({ record }, index) => answers[index]?.sealed !== false || members.every(({ id }) => id !== record.nodeId),
+  );
+}
+
+/** The old installation cannot open Quorate's audit device, which may be the only one. */
+async function needsBridge({ spec }: JobContext, { engine }: MixedView): Promise<boolean> {
+  return engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await engine.audit.list());
+}
+
+async function rejoin(
+  ctx: RunContext,
+  { cluster, joining }: AdoptionContext,
+  old: OldServer,
+  shares: readonly string[],
+) {
+  const { engine, node, record } = old;
+  const until = async <T>(what: string, deadlineMs: number, probe: () => Promise<T | undefined>): Promise<T> => {
+    const found = await waitUntil(() => probe().catch(() => undefined), {
+      deadlineMs,
+      intervalMs: 300,
+      signal: ctx.signal,
+    });
+    if (found !== undefined) return found;
+    throw new QuorateError(
+      'QRT-NOT-REACHED',
+      `${record.unit} on ${old.host.address} did not ${what} within ${deadlineMs / 60_000} min`,
+      `Check \`journalctl -u ${record.unit}\` there, then run the same command again. The nodes still serve the clients.`,
+    );
+  };
+  // It may be completing the join of an interrupted run, and must not lose its data as a member.
+  await old.stopAndMask();
+  const { members } = await cluster.observe(ctx, joining);
+  await old.start({ empty: members.every(({ id }) => id !== record.nodeId) });
+  const request = {
+    leader_api_addr: `https://${hostPortOf(node.address, 'api')}`,
+    leader_tls_servername: node.id,
+    leader_ca_cert: bundle((await ctx.access.signer.authorities()).server),
+  };
+  // Its own `retry_join` may be faster.
+  await until(
+    'join',
+    START_MS,
+    async () => (await engine.sealStatus()).initialized || (await engine.raft.join(request)) || undefined,
+  );
+  for (const key of shares) await engine.unseal({ key }).catch((cause: unknown) => rejected(old, cause));
+  await until('unseal', ARRIVAL_MS, async () => ((await engine.sealStatus()).sealed ? undefined : true));
+}
+
+function rejected({ record, host }: OldServer, cause: unknown): never {
+  if (!(cause instanceof EngineError && (cause.status === 400 || cause.says('error decrypting challenge'))))
+    throw cause;
+  throw new QuorateError(
+    'QRT-WRONG-SHARE',
+    `${record.unit} on ${host.address} stayed sealed: one of the shares is invalid`,
+    'Run the same command again with the current shares. The nodes still serve the clients.',
+  );
+}
+
+/** Removes Quorate's own settings from the cluster, and the cluster from the store. What the stack declared stays. */
+async function release(ctx: RunContext, adoption: AdoptionContext, inPlace: InPlaceRecord): Promise<void> {
+  const { access, spec, lock } = ctx;
+  const { engine } = await adoption.cluster.observe(ctx, adoption.joining);
+  await engine.auth.disable(CERTIFICATE_MOUNT);
+  await engine.mounts.disable(RENEWAL_MOUNT);
+  for (const { name } of policyDocuments({ admin: spec.custody.type === 'lab' })) await engine.policies.remove(name);
+  if (engineCapabilities(spec.engine).auditByApi) await engine.audit.disable(AUDIT_DEVICE.path);
+  await restoreSettings(ctx, adoption);
+  await engine.autopilot.configure(inPlace.autopilot);
+  const reason = 'the cluster returned to its old installation';
+  if (await access.sealed.read()) await access.sealed.apply({ event: 'archive', reason });
+  await new OpStateStore(access.store, () => lock.assertHeld()).write({ ...NO_OP_STATE, inPlace });
+}

@@ -1,0 +1,37 @@
+// How the clients' port of one server changes hands (law 19). Open connections stay with the process that accepted them,
+// and a removed member answers that it is sealed. So a process stops first, and is removed directly afterwards.
+import { type AdoptionContext, type RunContext, readyToMove, takeOut, withOtherLeader } from '../members.js';
+import { type MixedView, survivesStop } from '../mixed-cluster.js';
+import type { OldServer } from './old-server.js';
+
+/**
+ * Moves a server from the old installation to its node. Can be repeated.
+ *
+ * An old leader is not asked to step down: it would redirect its open connections to themselves, which the Go client
+ * takes for a success. It transfers leadership as it stops.
+ */
+export async function takeOverServer(
+  ctx: RunContext,
+  adoption: AdoptionContext,
+  old: OldServer,
+  before: MixedView,
+): Promise<void> {
+  const { nodeId } = old.record;
+  const view = before.leader === nodeId ? await readyToMove(ctx, adoption, nodeId) : before;
+  await old.holdClients(true);
+  if (!survivesStop(view, nodeId)) await takeOut(ctx, adoption, nodeId);
+  await old.stopAndMask();
+  await takeOut(ctx, adoption, nodeId);
+  await (await ctx.access.platform.agent(old.node.id)).setAdmitted(true);
+  await old.holdClients(false);
+}
+
+/** Takes a node out of service and of the cluster. The old installation on its server, if any, has the port again. */
+export async function handBackServer(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
+  const agent = await ctx.access.platform.agent(node);
+  await agent.setAdmitted(false);
+  await adoption.cluster.alongside(node)?.holdClients(false);
+  if (!survivesStop(await withOtherLeader(ctx, adoption, node), node)) await takeOut(ctx, adoption, node);
+  await agent.leave();
+  await takeOut(ctx, adoption, node);
+}

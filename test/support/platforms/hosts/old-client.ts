@@ -1,0 +1,89 @@
+import { randomUUID } from 'node:crypto';
+import { Agent, request } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../until.js';
+
+const PAUSE_MS = 100;
+
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+  readonly location: string | undefined;
+}
+
+/**
+ * A client from before a takeover: it knows one address and one CA. Like the Go client, it keeps connections open, follows
+ * one redirect, and takes a second one for a success.
+ */
+export class OldClient {
+  readonly #agent: Agent;
+
+  constructor(
+    private readonly address: string,
+    ca: string,
+    private readonly token: string,
+  ) {
+    this.#agent = new Agent({ ca, keepAlive: true });
+  }
+
+  /** `location` is where it was redirected to, if it was. */
+  async send(method: string, path: string, body?: object): Promise<Answer> {
+    const first = await this.#request(method, `${this.address}/v1/${path}`, body);
+    const { location } = first;
+    return location === undefined ? first : { ...(await this.#request(method, location, body)), location };
+  }
+
+  /** Writes to the KV mount `app` before, during and after the work. `refused` has denials and certificate errors. */
+  async writing(work: Promise<unknown>) {
+    const dir = `app/${randomUUID()}`;
+    const acknowledged: string[] = [];
+    const refused: string[] = [];
+    let [isRunning, last, gapMs] = [true, performance.now(), 0];
+    const write = async () => {
+      for (let number = 0; isRunning; number += 1) {
+        const sent = this.send('POST', `${dir}/${number}`, { number });
+        const { status, body } = await sent.catch((error: unknown) => ({ status: 599, body: String(error) }));
+        if (status === 403 || /certificate/i.test(body)) refused.push(body);
+        if (status < 400) {
+          acknowledged.push(`${number}`);
+          [gapMs, last] = [Math.max(gapMs, performance.now() - last - PAUSE_MS), performance.now()];
+        }
+        await delay(PAUSE_MS);
+      }
+    };
+    const writes = write();
+    try {
+      await work;
+      const before = acknowledged.length;
+      await until(`${this.address} accepts writes`, async () => acknowledged.length > before + 1 || { not: refused });
+    } finally {
+      isRunning = false;
+      await writes;
+    }
+    const stored = new Set<string>(JSON.parse((await this.send('LIST', dir)).body).data.keys);
+    this.#agent.destroy();
+    return {
+      lost: acknowledged.filter((key) => !stored.has(key)),
+      refused,
+      writes: acknowledged.length,
+      gapMs: Math.round(gapMs),
+    };
+  }
+
+  #request(method: string, url: string, body: object | undefined): Promise<Answer> {
+    const options = {
+      method,
+      agent: this.#agent,
+      headers: { 'x-vault-token': this.token },
+      signal: AbortSignal.timeout(15_000),
+    };
+    return new Promise((resolve, reject) => {
+      const sent = request(url, options, (response) => {
+        const { statusCode: status = 0, headers } = response;
+        text(response).then((content) => resolve({ status, body: content, location: headers.location }), reject);
+      });
+      sent.on('error', reject).end(body && JSON.stringify(body));
+    });
+  }
+}

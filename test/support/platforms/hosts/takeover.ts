@@ -1,0 +1,93 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { Lab, type RunOptions } from '../../labs/lab.js';
+import { ExistingCluster, type ExistingOptions } from './existing-cluster.js';
+import { BehindJumpHost, startServers } from './jump-host.js';
+import { OldClient } from './old-client.js';
+import type { Server } from './servers.js';
+
+const POLICY = `path "app/*" { capabilities = ["create", "update", "list"] }
+path "sys/storage/raft/snapshot" { capabilities = ["read"] }`;
+
+const show = (line: string) => void process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
+
+/** Three servers with an ordinary installation, its clients, and an operator who reaches the servers only with SSH. */
+export class Takeover extends BehindJumpHost {
+  servers!: [Server, Server, Server];
+  old!: ExistingCluster;
+  /** Works only from the address of the test's process. */
+  boundToken = '';
+
+  /** The project is still empty. @param installed on how many of the servers. @default 3 */
+  static async start(options: ExistingOptions = {}, installed = 3): Promise<Takeover> {
+    const { servers, ...network } = await startServers('nspawn', ['one', 'two', 'three']);
+    const site = new Takeover(network, Lab.installed('prod'));
+    site.servers = servers as Takeover['servers'];
+    await Promise.all(servers.map((server) => site.adopt(server)));
+    site.old = await ExistingCluster.install(site.rig, servers.slice(0, installed), options);
+    const root = site.old.client(site.servers[0]);
+    await root.mounts.enable('app', { type: 'kv' });
+    await root.policies.put('app', POLICY);
+    await root.write('auth/token/roles/app', { allowed_policies: ['app'], token_bound_cidrs: [site.rig.operator] });
+    site.boundToken = (await root.write('auth/token/create/app', {})).auth?.client_token ?? '';
+    await root.close();
+    return site;
+  }
+
+  async init(): Promise<void> {
+    const hosts = this.servers.map(({ address }) => address).join(',');
+    await this.succeeds(`init --hosts ${hosts} --yes --no-install`);
+  }
+
+  /** The root token, and three shares on standard input. */
+  get secrets(): RunOptions {
+    return { input: this.old.shares.slice(0, 3).join('\n'), variables: { VAULT_TOKEN: this.old.rootToken } };
+  }
+
+  /** Runs a command with {@link secrets}, shows its output, and expects none of them in it. */
+  async type(line: string, options: RunOptions = {}) {
+    const outcome = await this.lab.quorate(line.split(' '), { ...this.secrets, onLine: show, ...options });
+    for (const secret of [this.old.rootToken, ...this.old.shares]) expect(outcome.text).not.toContain(secret);
+    return outcome;
+  }
+
+  async succeeds(line: string, options: RunOptions = {}): Promise<string> {
+    const { exitCode, text } = await this.type(line, options);
+    expect(exitCode, text).toBe(0);
+    return text;
+  }
+
+  edit(from: string | RegExp, to: string): void {
+    const file = join(this.lab.dir, 'stacks/prod.ts');
+    const before = readFileSync(file, 'utf8');
+    expect(before).toMatch(from);
+    writeFileSync(file, before.replace(from, to));
+  }
+
+  client(server: Server): OldClient {
+    return new OldClient(this.old.url(server), this.old.ca.pem, this.boundToken);
+  }
+
+  /** Expects that one client of each old server is never refused during the work, and loses no write. Shows their gaps. */
+  async unnoticed<T>(work: () => Promise<T>): Promise<T> {
+    const working = work();
+    for (const seen of await Promise.all(this.old.servers.map((one) => this.client(one).writing(working)))) {
+      show(`${seen.writes} writes, longest gap ${seen.gapMs} ms`);
+      expect(seen).toMatchObject({ lost: [], refused: [] });
+    }
+    return await working;
+  }
+
+  /** The states of the old units, for example `masked inactive`. */
+  async units(): Promise<string[]> {
+    const { unit } = this.old.layout;
+    const script = `echo $(systemctl is-enabled ${unit}; systemctl is-active ${unit})`;
+    return [...new Set(await Promise.all(this.old.servers.map(({ name }) => this.rig.run(name, script))))];
+  }
+
+  async expectTakenOver(): Promise<void> {
+    await this.healthy(this.servers, `${this.old.engine.name}@${this.old.engine.version}`);
+    expect(await this.units()).toEqual(['masked inactive']);
+  }
+}
