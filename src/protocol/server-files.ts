@@ -25,7 +25,11 @@ export const clientListener = z.object({
   tls_key_file: serverPath.nullable().default(null),
   /** Where clients are redirected: a name of this server, or a URL. Null for the node's IP address. */
   api_address: z
-    .union([serverName, originUrl], 'expected a DNS name in lower case, an IPv4 address, or a URL without a path')
+    .string()
+    .refine(
+      (text) => serverName.safeParse(text).success || originUrl.safeParse(text).success,
+      'expected a DNS name in lower case, an IPv4 address, or a URL without a path',
+    )
     .nullable()
     .default(null),
   /** Whether it can be reached only on the server's loopback address. */
