@@ -12,7 +12,7 @@ export interface ForeignEngine {
 /** Prints a line for each: its id, whether it has the host's PID namespace, its unit's main process, and its cgroup. */
 const FOREIGN_ENGINES = `for dir in $(grep -lsE '^(vault|bao|openbao)' /proc/[0-9]*/comm | sed 's,/comm,,'); do
   grep -qszx server $dir/cmdline && ! grep -qs quorate $dir/cgroup $dir/cmdline || continue
-  group=$(sed -nE 's/^(0:|[0-9]+:name=systemd)://p' $dir/cgroup | head -n 1)
+  group=$(sed -nE 's/^(0:|[0-9]+:name=systemd)://p' $dir/cgroup | grep -vx / | tail -n 1)
   [ $dir/ns/pid -ef /proc/1/ns/pid ] && where=host || where=container
   main=$(systemctl show -p MainPID --value -- "\${group##*/}" 2>/dev/null || true)
   printf '%s\\n' "\${dir#/proc/} $where \${main:-0} $group"
