@@ -17,6 +17,10 @@ import {
   type LogsReply,
   type LogsRequest,
   logsReply,
+  OUTBOUND_LIMIT_MS,
+  type OutboundReply,
+  type OutboundRequest,
+  outboundReply,
   type PeerKeys,
   type PluginList,
   pluginList,
@@ -157,6 +161,13 @@ export class AgentClient {
   /** The plugins that are built into the engine of the node's image. */
   async plugins(): Promise<PluginList> {
     return pluginList.parse(await this.call({ method: 'GET', path: '/v1/plugins', timeoutMs: RESTART_TIMEOUT_MS }));
+  }
+
+  /** Has the node request a URL. Null when the agent is from an earlier version, which cannot do this. */
+  async testOutbound(body: OutboundRequest): Promise<OutboundReply | null> {
+    const timeoutMs = OUTBOUND_LIMIT_MS + DEFAULT_TIMEOUT_MS * this.slowness;
+    const known = await this.callIfKnown({ method: 'POST', path: '/v1/outbound', body, timeoutMs });
+    return known && outboundReply.parse(known.answer);
   }
 
   async setAdmitted(admitted: boolean): Promise<void> {

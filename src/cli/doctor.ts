@@ -5,11 +5,13 @@ import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { configurationOf, hasStacks } from '../terraform/synthesis.js';
 import { examine } from './doctor/checks.js';
 import { type Finding, fail, ok } from './doctor/finding.js';
+import { checkIssuers } from './doctor/issuers.js';
 import { checkNodeUrls } from './doctor/node-urls.js';
 import { checkRecovery } from './doctor/recovery.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 interface DoctorOptions {
+  readonly issuer?: readonly string[];
   readonly json: boolean;
   readonly quiet: boolean;
 }
@@ -19,21 +21,23 @@ export function doctorCommand(io: CommandIO = processIO): Command {
   const command = new Command('doctor')
     .argument(
       '[environment]',
-      'check its stack, its address, the release of its engine, and whether it could be recovered',
+      'check its stack, its address, its issuers, the release of its engine, and whether it could be recovered',
     )
+    .option('--issuer <url...>', 'test from its nodes whether these OIDC issuers can be reached, too')
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)
-    .action((name: string | undefined, { json, quiet }: DoctorOptions) =>
+    .action((name: string | undefined, { issuer = [], json, quiet }: DoctorOptions) =>
       runCommand(io, EXIT.failed, async () => {
         const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
         const { findings, configuration } = await checkStack(io, environment);
         const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };
-        const [ofHost, { recovery, findings: ofRecovery }, ofUrls] = await Promise.all([
+        const [ofHost, { recovery, findings: ofRecovery }, ofUrls, ofIssuers] = await Promise.all([
           examine(surroundings),
           checkRecovery(surroundings),
           checkNodeUrls(surroundings),
+          checkIssuers(surroundings, issuer, (text) => io.note(text)),
         ]);
-        const checks = [...ofHost, ...findings, ...ofUrls, ...ofRecovery];
+        const checks = [...ofHost, ...findings, ...ofUrls, ...ofIssuers, ...ofRecovery];
         const ready = checks.every(({ result }) => result !== 'fail');
         const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
         if (json) io.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));

@@ -146,6 +146,13 @@ export async function configurationOf(cwd: string, name: string, options: Synthe
   return JSON.parse(readFileSync(configurationFile, 'utf8'));
 }
 
+/** The configurations of all stacks, as {@link configurationOf} has just synthesized them. */
+export function lastConfigurations(root: string): readonly unknown[] {
+  const { output } = readProject(root, root);
+  const read = (file: string): unknown => JSON.parse(readFileSync(resolve(root, output, file), 'utf8'));
+  return Object.values(manifest.parse(read('manifest.json')).stacks).map((stack) => read(stack.synthesizedStackPath));
+}
+
 /** The directory that Terraform runs in for a stack, whether or not it was ever synthesized. */
 export function stackDir(root: string, name: string): string {
   const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));

@@ -7,6 +7,7 @@ import {
   initWithdrawal,
   joinRequest,
   operatorsRequest,
+  outboundRequest,
   peerKeys,
   QuorateError,
   recoveryRequest,
@@ -30,6 +31,7 @@ import { forgetInitialization, initialization, initialize, withdrawInitializatio
 import { join } from '../commands/join.js';
 import { killAndRestart, leave, open, recover, restart, wipe } from '../commands/lifecycle.js';
 import { logsCommand } from '../commands/logs.js';
+import { testOutbound } from '../commands/outbound.js';
 import { status } from '../commands/status.js';
 import { startTrial, stopTrial } from '../commands/trial.js';
 import { unseal } from '../commands/unseal.js';
@@ -111,6 +113,7 @@ function memberCommands(node: Node, change: Change): Route[] {
       answer: change((body) => withdrawInitialization(node, initWithdrawal.parse(body).operation)),
     },
     { method: 'GET', path: '/v1/plugins', answer: () => builtInPlugins(node.binary, node.home.root) },
+    { method: 'POST', path: '/v1/outbound', answer: (body) => testOutbound(outboundRequest.parse(body)) },
     { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
     { method: 'POST', path: '/v1/trial', answer: change((body) => startTrial(node, trialRequest.parse(body))) },
     { method: 'DELETE', path: '/v1/trial', answer: change(() => stopTrial(node)) },

@@ -1,0 +1,143 @@
+// Whether the nodes reach what their logins need. The stacks name it, because an engine stores no issuer that it cannot reach.
+import * as z from 'zod';
+import type { AgentClient } from '../../channel/index.js';
+import { readSpec } from '../../cluster/index.js';
+import { clusterPlatform, openEnvironment } from '../../environment/index.js';
+import { type OutboundRequest, outboundRequest, reasonOf, visible } from '../../schema/index.js';
+import { lastConfigurations } from '../../terraform/synthesis.js';
+import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
+
+/** A server that an auth method contacts. Only `oidc` needs the token endpoint; `kubernetes` has no discovery. */
+interface LoginServer extends OutboundRequest {
+  readonly type: 'jwt' | 'oidc' | 'kubernetes';
+}
+
+type Agent = Pick<AgentClient, 'testOutbound'>;
+
+const CHECK = 'issuer';
+const NETWORK_FIX =
+  "Check the URL and the nodes' DNS. In a cloud, set `outboundHttps: true` on the platform, or list the server in `reach`. Elsewhere, open your firewall or set `proxy`.";
+const CA_FIX = "Check the server's certificate. For a private CA, set `ca` in the login's options.";
+
+/** Tests the issuers of the environment's configuration stacks, and the given ones, from every node. */
+export async function checkIssuers(
+  { project, environment: name, configuration }: Surroundings,
+  given: readonly string[],
+  note: (text: string) => void,
+): Promise<readonly Finding[]> {
+  const stacks = configuration === undefined ? [] : lastConfigurations(project);
+  const servers = [
+    ...stacks.flatMap((stack) => loginServersIn(stack, name)),
+    ...given.map((url) => ({ url, type: 'oidc' as const })),
+  ];
+  if (servers.length === 0) return [];
+  if (name === null)
+    return [
+      fail(CHECK, '--issuer is tested from the nodes of an environment', 'Run `quorate doctor ENV --issuer URL`.'),
+    ];
+  const progress = setTimeout(() => note('Waiting for the nodes to contact the issuers'), 2_000);
+  try {
+    const environment = openEnvironment(project, name);
+    const spec = await readSpec(environment.store);
+    if (!spec) return [warn(CHECK, `not tested: ${name} has no nodes yet`, `Run this again after you deploy ${name}.`)];
+    const platform = clusterPlatform(environment);
+    const nodes = Object.values(spec.members).map(({ machine_id }) => machine_id);
+    return (await Promise.all(servers.map((server) => checkServer(server, nodes, (id) => platform.agent(id))))).flat();
+  } catch (error) {
+    return [untested(error)];
+  } finally {
+    clearTimeout(progress);
+  }
+}
+
+const optional = z
+  .string()
+  .nullish()
+  .transform((text) => text || undefined);
+const blocks = <T>(block: z.ZodType<T>) =>
+  z
+    .record(z.string(), block)
+    .default({})
+    .transform((all) => Object.values(all));
+const configurationStack = z.object({
+  variable: z.object({ quorate_environment: z.object({ validation: z.array(z.object({ condition: z.string() })) }) }),
+  resource: z.object({
+    vault_jwt_auth_backend: blocks(
+      z.object({
+        type: z.enum(['jwt', 'oidc']).catch('jwt'),
+        oidc_discovery_url: optional,
+        oidc_discovery_ca_pem: optional,
+      }),
+    ),
+    vault_kubernetes_auth_backend_config: blocks(
+      z.object({ kubernetes_host: z.string(), kubernetes_ca_cert: optional }),
+    ),
+  }),
+});
+
+function loginServersIn(stack: unknown, environment: string | null): LoginServer[] {
+  const { data } = configurationStack.safeParse(stack);
+  if (!data?.variable.quorate_environment.validation.some(({ condition }) => condition.includes(`"${environment}"`)))
+    return [];
+  const { vault_jwt_auth_backend: jwt, vault_kubernetes_auth_backend_config: kubernetes } = data.resource;
+  return [
+    ...jwt.flatMap(({ type, oidc_discovery_url: url, oidc_discovery_ca_pem: ca }) => (url ? [{ type, url, ca }] : [])),
+    ...kubernetes.map(({ kubernetes_host: url, kubernetes_ca_cert: ca }) => ({ type: 'kubernetes' as const, url, ca })),
+  ];
+}
+
+/** One finding for all nodes with the same result. */
+export async function checkServer(
+  server: LoginServer,
+  nodes: readonly string[],
+  agentOf: (id: string) => Promise<Agent>,
+): Promise<readonly Finding[]> {
+  if (!outboundRequest.safeParse(server).success || `${server.url}${server.ca}`.includes('${'))
+    return [
+      warn(
+        CHECK,
+        `${server.url}: not tested`,
+        'The test needs an https:// URL, and no Terraform expression in the URL or its CA.',
+      ),
+    ];
+  const findings = await Promise.all(
+    nodes.map((id) =>
+      agentOf(id)
+        .then((agent) => fromNode(server, agent))
+        .catch(untested),
+    ),
+  );
+  return [...new Map(findings.map((one) => [one.message, one])).values()].map((finding) => {
+    const ids = nodes.filter((_, index) => findings[index]?.message === finding.message);
+    return { ...finding, message: visible(`${server.url} from ${ids.join(', ')}: ${finding.message}`) };
+  });
+}
+
+async function fromNode({ type, url, ca }: LoginServer, agent: Agent): Promise<Finding> {
+  const path = type === 'kubernetes' ? '/version' : '/.well-known/openid-configuration';
+  const reply = await agent.testOutbound({ url: url.replace(/\/$/, '') + path, ca });
+  if (reply === null) return warn(CHECK, 'not tested: the agent is too old', 'Deploy, which replaces the machines.');
+  if ('failure' in reply) return unreachable(reply.failure);
+  if (type === 'kubernetes') return ok(CHECK, 'reachable');
+  const { status, discovery } = reply;
+  if (!discovery) {
+    // Engines follow redirects.
+    const finding = Math.floor(status / 100) === 3 ? warn : fail;
+    return finding(
+      CHECK,
+      `no discovery document (HTTP ${status})`,
+      `Check the issuer's URL: it must serve ${path} without a login.`,
+    );
+  }
+  if (discovery.issuer !== url)
+    return fail(CHECK, `it calls itself ${discovery.issuer}`, 'Use exactly that URL as the issuer.');
+  for (const endpoint of [discovery.jwks_uri, type === 'oidc' ? discovery.token_endpoint : undefined]) {
+    const next = endpoint && (await agent.testOutbound({ url: endpoint, ca }));
+    if (next && 'failure' in next) return unreachable(`its endpoint ${endpoint}: ${next.failure}`);
+  }
+  return ok(CHECK, 'reachable');
+}
+
+const unreachable = (reason: string) => fail(CHECK, reason, /certificate/i.test(reason) ? CA_FIX : NETWORK_FIX);
+const untested = (error: unknown) =>
+  warn(CHECK, `not tested: ${reasonOf(error)}`, 'Check the nodes with `quorate status`.');
