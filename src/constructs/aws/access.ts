@@ -96,6 +96,11 @@ export class Access {
     });
   }
 
+  /** Lets machines reach HTTPS at any address. */
+  allowOutboundHttps(): void {
+    this.#egress('outbound_https', this.members, { cidr: '0.0.0.0/0' }, HTTPS);
+  }
+
   #between(name: string, from: SecurityGroup, to: SecurityGroup, port: number, last = port): void {
     this.#egress(`to_${name}`, from, { group: to }, port, last);
     this.#ingress(`from_${name}`, to, { group: from }, port, last);

@@ -14,8 +14,8 @@ export function connect(
   zones: readonly string[],
   entrance: ConstructorParameters<typeof Access>[2],
 ) {
-  const { region, operators, publicBalancer } = props;
-  const own = props.vpc ? undefined : ownNetwork(scope, props.cidr ?? '10.20.0.0/20', zones);
+  const { region, operators, publicBalancer, outboundHttps = false } = props;
+  const own = props.vpc ? undefined : ownNetwork(scope, props.cidr ?? '10.20.0.0/20', zones, outboundHttps);
   const network = props.vpc ?? own?.network;
   if (!network) throw new Error('a network is given or made');
   const clients = props.clients ?? [network.cidr];
@@ -32,6 +32,7 @@ export function connect(
   access.reachStorage(storage);
   if (network.endpoints?.some((service) => service !== 's3')) access.reachPresentEndpoints(network.cidr);
   access.reach(props.reach ?? []);
+  if (outboundHttps) access.allowOutboundHttps();
   const facade = publicBalancer && {
     subnetIds: publicBalancer.subnetIds,
     securityGroupId: access.publicBalancer(publicBalancer.allow).id,

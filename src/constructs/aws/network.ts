@@ -6,6 +6,7 @@ import { Vpc } from '@cdktf/provider-aws/lib/vpc/index.js';
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { pinned } from '../pinned.js';
+import { natRouteTables } from './nat.js';
 
 /** The network of the machines: private subnets, one per zone. */
 export interface Network {
@@ -33,13 +34,14 @@ export type FurtherEndpoint = 'ec2messages' | 'logs' | 'secretsmanager' | 'ssm' 
 export type PresentEndpoint = 'kms' | 'monitoring' | 's3' | 'sts' | FurtherEndpoint;
 
 /**
- * Creates a VPC for the cluster: private subnets without any gateway, so nothing leads to or from the internet.
+ * Creates a VPC for the cluster: private subnets, from which nothing leads to the internet unless `hasNat` is set.
  * Machines reach AWS services through VPC endpoints.
  */
 export function ownNetwork(
   scope: Construct,
   cidr: string,
   zones: readonly string[],
+  hasNat: boolean,
 ): { readonly network: Network /** Route table associations. */; readonly ways: readonly TerraformResource[] } {
   const vpc = pinned(
     new Vpc(scope, 'vpc', { cidrBlock: cidr, enableDnsHostnames: true, enableDnsSupport: true }),
@@ -53,6 +55,12 @@ export function ownNetwork(
   );
   const routes = pinned(new RouteTable(scope, 'routes', { vpcId: vpc.id }), 'private');
   const subnetCidrs = zones.map((_, index) => subnetCidr(cidr, index));
+  // From the end of the range, so that another zone moves no subnet.
+  const publicSubnets = zones.map((availabilityZone, index) => ({
+    availabilityZone,
+    cidrBlock: subnetCidr(cidr, 2 ** BITS - 1 - index),
+  }));
+  const natTables = hasNat ? natRouteTables(scope, vpc.id, publicSubnets) : [];
   const ways: TerraformResource[] = [];
   const subnets = zones.map((availabilityZone, index) => {
     const subnet = new Subnet(scope, `subnet-${index}`, {
@@ -62,13 +70,13 @@ export function ownNetwork(
       mapPublicIpOnLaunch: false,
     });
     pinned(subnet, `private_${index + 1}`);
-    const association = { routeTableId: routes.id, subnetId: subnet.id };
+    const association = { routeTableId: natTables[index] ?? routes.id, subnetId: subnet.id };
     const made = new RouteTableAssociation(scope, `association-${index}`, association);
     ways.push(pinned(made, `private_${index + 1}`));
     return subnet;
   });
   const subnetIds = subnets.map(({ id }) => id);
-  return { network: { vpcId: vpc.id, cidr, subnetIds, subnetCidrs, routeTableIds: [routes.id] }, ways };
+  return { network: { vpcId: vpc.id, cidr, subnetIds, subnetCidrs, routeTableIds: [routes.id, ...natTables] }, ways };
 }
 
 /** Bits by which a subnet's prefix is longer than the VPC's: there is room for 16 subnets, one per zone. */

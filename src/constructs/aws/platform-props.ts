@@ -188,6 +188,12 @@ export interface AwsPlatformProps {
    */
   readonly reach?: readonly ReachProps[];
   /**
+   * Whether nodes may connect to TCP port 443 of any address, as logins with a public issuer need. In a network that
+   * Quorate creates, this adds a NAT gateway per zone, which is billed by the hour; your own needs its own NAT.
+   * @default false
+   */
+  readonly outboundHttps?: boolean;
+  /**
    * Another region that gets a replica of the seal key, so that snapshots can be opened while this region is
    * unavailable. An existing key cannot become a multi-region key: decide before the first deploy.
    * @default none

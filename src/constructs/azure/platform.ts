@@ -1,9 +1,9 @@
 import { Fn, type TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { SET_UP_USER } from '../../platforms/machines/recipe.js';
-import { AZURE_HOST, PORTS, tcpPort } from '../../schema/index.js';
+import { AZURE_HOST, PORTS } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
-import { assertNetworks, awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
+import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
@@ -31,7 +31,7 @@ export class AzurePlatform extends CloudPlatform {
 
   constructor(private readonly props: AzurePlatformProps) {
     super(props, props.zones ?? ['1', '2', '3']);
-    const { subscription, region, subnet, peers = [], reach = [] } = props;
+    const { subscription, region, subnet, peers = [] } = props;
     if (!/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(subscription)) {
       throw new Error(`subscription is the id that \`az account show --query id\` prints, received '${subscription}'`);
     }
@@ -50,11 +50,6 @@ export class AzurePlatform extends CloudPlatform {
       throw new Error(
         `peers has virtual networks of the same subscription, as \`az network vnet show --query id\` prints them; received '${wrong}'. For one of another subscription, connect your own subnet and specify that`,
       );
-    }
-    for (const { network, port } of reach) {
-      assertNetworks('reach', [network]);
-      if (!tcpPort.safeParse(port).success)
-        throw new Error(`reach expects a port from 1 to 65535, received ${port} of ${network}`);
     }
     this.#size = props.size ?? SIZES[this.architecture];
   }

@@ -8,9 +8,11 @@ import {
   MACHINE_PROGRAM,
   PORTS,
   type ProvisioningStep,
+  tcpPort,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
+import type { ReachProps } from '../aws/index.js';
 import type { Custody } from '../custody.js';
 import { QuoratePreflight } from '../l1/index.js';
 import type { MachineRequest } from '../machines/props.js';
@@ -48,7 +50,7 @@ export abstract class CloudPlatform implements Platform {
   readonly #uniqueName: string | undefined;
 
   protected constructor(
-    props: CloudPlatformProps & { readonly subnet?: unknown },
+    props: CloudPlatformProps & { readonly subnet?: unknown; readonly reach?: readonly ReachProps[] },
     readonly zones: readonly string[],
   ) {
     const {
@@ -56,6 +58,7 @@ export abstract class CloudPlatform implements Platform {
       operators,
       clients = [cidr],
       peers = [],
+      reach = [],
       subnet,
       diskSize,
       snapshotLockDays = 0,
@@ -70,6 +73,11 @@ export abstract class CloudPlatform implements Platform {
     if (subnet !== undefined && props.cidr === undefined)
       throw new Error("Specify the range of your subnet, for example cidr: '10.1.4.0/24'");
     for (const [name, networks] of Object.entries({ operators, clients, cidr: [cidr] })) assertNetworks(name, networks);
+    for (const { network, port } of reach) {
+      assertNetworks('reach', [network]);
+      if (!tcpPort.safeParse(port).success)
+        throw new Error(`reach expects a port from 1 to 65535, received ${port} of ${network}`);
+    }
     if (Number(cidr.split('/')[1]) > 27)
       throw new Error(`An upgrade needs addresses for twice the machines: cidr is /27 or wider, received ${cidr}`);
     if (diskSize !== undefined && (!Number.isInteger(diskSize) || diskSize < 30))
@@ -176,7 +184,7 @@ export function labelsOf(
 }
 
 /** @throws Error unless there are networks, and none is the whole internet */
-export function assertNetworks(name: string, networks: unknown): void {
+function assertNetworks(name: string, networks: unknown): void {
   const network = z.cidrv4().refine((cidr) => Number(cidr.split('/')[1]) >= 8);
   if (z.array(network).min(1).safeParse(networks).success) return;
   throw new Error(`${name} takes networks like 10.1.0.0/16, /8 at the widest, received ${JSON.stringify(networks)}`);

@@ -21,6 +21,12 @@ export interface CloudPlatformProps {
    */
   readonly peers?: readonly string[];
   /**
+   * Whether nodes may connect to TCP port 443 of any address, as logins with a public issuer need. In a network that
+   * Quorate creates, this adds NAT, which is billed by the hour; your own needs its own NAT.
+   * @default false
+   */
+  readonly outboundHttps?: boolean;
+  /**
    * Processor architecture of the machines. A change replaces them.
    * @default 'amd64'
    */

@@ -17,7 +17,7 @@ export interface Project {
 }
 
 /** Where the machines are. */
-interface Network {
+export interface Network {
   readonly network: string;
   readonly subnetwork: string;
   /** Of the network. */

@@ -7,6 +7,7 @@ import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platfo
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
 import type { Placement, PlacementRequest } from '../placement.js';
+import { egressOf } from './egress.js';
 import { keyNameOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
 import { balancerOf, firewallOf, HEALTH_CHECKS, networkOf, type Project } from './network.js';
 import type { GooglePlatformProps } from './props.js';
@@ -93,7 +94,10 @@ export class GooglePlatform extends CloudPlatform {
       member: `serviceAccount:${email}`,
     });
     const network = networkOf(own, this.props, this.cidr);
-    const firewall = firewallOf(own, network, email, this.access, port);
+    const firewall = [
+      ...firewallOf(own, network, email, this.access, port),
+      ...egressOf(own, network, email, this.props, this.cidr),
+    ];
     const { address, groups, rule } = balancerOf(own, network, this.zones, port);
     const keeping = { ...own, project, region, isProtected };
     const key = named ? { seal: named, made: [] } : sealKeyOf({ ...keeping, name, user: engine });

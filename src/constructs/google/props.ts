@@ -1,3 +1,4 @@
+import type { ReachProps } from '../aws/index.js';
 import type { CloudPlatformProps } from '../cloud/props.js';
 
 /** An existing subnetwork with Private Google Access. It may be one of a Shared VPC. */
@@ -35,6 +36,12 @@ export interface GooglePlatformProps extends CloudPlatformProps {
    * @default the newest Debian 12 of `debian-cloud`
    */
   readonly image?: string;
+  /**
+   * Services with a public address that engines may connect to, if the network has a route or NAT for them. Private
+   * ranges need no entry.
+   * @default none
+   */
+  readonly reach?: readonly ReachProps[];
   /**
    * Labels for all resources that take any, in addition to Quorate's own. A change replaces the machines.
    * @default none

@@ -13,6 +13,8 @@ const PERMISSIONS: Readonly<Record<string, readonly string[]>> = {
   google_compute_subnetwork: [...own('compute.subnetworks', 'update'), 'compute.networks.updatePolicy'],
   google_compute_network_peering: on('compute.networks', 'get', 'addPeering', 'removePeering'),
   google_compute_firewall: [...own('compute.firewalls', 'update'), 'compute.networks.updatePolicy'],
+  google_compute_router: [...own('compute.routers'), 'compute.networks.updatePolicy'],
+  google_compute_router_nat: on('compute.routers', 'get', 'update'),
   google_compute_address: [
     ...own('compute.addresses', 'createInternal', 'deleteInternal', 'useInternal', 'setLabels'),
     'compute.subnetworks.use',

@@ -1,7 +1,6 @@
 // Options of cloud platforms that only show in resources of the cloud's provider, which Quorate gives fixed names.
 import type { ResourceChange } from '../plan/format.js';
 import { filled } from '../semantic/filled.js';
-import { field } from '../value/json.js';
 import { valuesAt } from '../verdict/security/settings.js';
 import {
   always,
@@ -40,7 +39,14 @@ const volume = (name: string, row: Row): CloudOption => ({
 });
 const widened = (reason: string): Effect => ({ code: 'QRV-NET-WIDENED', reason });
 const CUT_OFF = breaks('logins and secrets engines that need a removed service fail');
-const DESTINATION = ['cidr_ipv4', 'from_port', 'destination_address_prefix', 'destination_port_range'];
+const DESTINATION = [
+  'cidr_ipv4',
+  'from_port',
+  'destination_address_prefix',
+  'destination_port_range',
+  'destination_ranges',
+  'allow.ports',
+];
 const OTHER_SYSTEM = otherCode('the nodes boot another system');
 
 /** The state has the image that a family led to, so that of a family only the project can be compared. */
@@ -55,14 +61,34 @@ const OPTIONS: Readonly<Record<string, CloudOption>> = {
   'volume.iops': volume('iops', { judge: direction({ down: SMALLER }) }),
   'volume.throughput': volume('throughput', { judge: direction({ down: SMALLER }) }),
   reach: {
-    resources: /^(aws_vpc_security_group_egress|azurerm_network_security)_rule\.reach_\d+$/,
+    resources:
+      /^(aws_vpc_security_group_egress_rule|azurerm_network_security_rule|google_compute_firewall)\.reach_\d+$/,
     read: (rules) =>
       rules.map((rule) =>
-        DESTINATION.flatMap((name) => field(rule, name) ?? [])
+        DESTINATION.flatMap((name) => all(name)([rule]))
           .map(textOf)
           .join(':'),
       ),
     row: { judge: entries({ added: widened('engines reach more services'), removed: CUT_OFF }) },
+  },
+  outboundHttps: {
+    resources: /_(rule|firewall)\.outbound_https$/,
+    read: exists,
+    row: {
+      default: false,
+      judge: direction({
+        up: widened('nodes can send data to any address on the internet'),
+        down: breaks('logins and secrets engines that need the internet fail'),
+      }),
+    },
+  },
+  egressRule: {
+    resources: /^google_compute_firewall\.no_internet$/,
+    read: exists,
+    row: {
+      format: 'hidden',
+      judge: presence({ added: breaks('nodes lose any internet access, except by outboundHttps and reach') }),
+    },
   },
   endpoints: {
     resources: /^aws_vpc_endpoint\./,

@@ -59,6 +59,22 @@ test('another id of the construct breaks clients', () => {
   expect([judged('name', first, second), judged('name', second, first)]).toEqual(['CLIENTS-BREAK', 'CLIENTS-BREAK']);
 });
 
+const OUTBOUND = PLATFORM_EDITS.filter(([option]) => option === 'platform.outboundHttps');
+
+test.each(OUTBOUND)('%s needs approval in a first deploy, too (%#)', (_, closed, open) => {
+  const widened = (props: object) =>
+    reviewPlan(planBetween({}, synthesized(props))).findings.filter(
+      ({ code, address }) => code === 'QRV-NET-WIDENED' && address?.endsWith('outbound_https'),
+    );
+  expect([widened(closed).length, widened(open).length]).toEqual([0, 1]);
+});
+
+test('a cluster on Google Cloud is told when it gets its egress rule', () => {
+  const current = synthesized(OUTBOUND.at(-1)?.[1] ?? {});
+  const { 'google_compute_firewall.no_internet': _, ...released } = current;
+  expect(judged('platform.egressRule', released, current)).toBe('CLIENTS-BREAK');
+});
+
 test('these edits reach every row of the table', () => {
   const missed = (row: Row, path: string, key = ''): string[] => {
     if (row === DERIVED) return [];

@@ -135,6 +135,7 @@ export const PLATFORM_EDITS: readonly Case[] = [
     ['platform.volume.iops', {}, { volume: { iops: 6000 } }, '', 'CAPACITY'],
     ['platform.volume.throughput', {}, { volume: { throughput: 250 } }, '', 'CAPACITY'],
     ['platform.reach', {}, { reach: [{ network: '10.9.0.0/24', port: 5432 }] }, WIDER, BREAK],
+    ['platform.outboundHttps', {}, { outboundHttps: true }, WIDER, BREAK],
     ['platform.furtherEndpoints', {}, { furtherEndpoints: ['ssm'] }, '', BREAK],
     [
       'platform.publicBalancer',
@@ -183,6 +184,7 @@ export const PLATFORM_EDITS: readonly Case[] = [
       ],
       ['platform.resourceGroup', {}, { resourceGroup: 'other' }, UNKNOWN, UNKNOWN],
       ['platform.reach', {}, { reach: [{ network: '10.9.0.0/24', port: 5432 }] }, WIDER, BREAK],
+      ['platform.outboundHttps', {}, { outboundHttps: true }, WIDER, BREAK],
       ['platform.diskSize', {}, { diskSize: 64 }, 'CAPACITY', ''],
       ['platform.image', {}, { image: '/images/own' }, CODE, CODE],
       ['platform.peers', {}, { peers: [hub('a'), hub('b')] }, WIDER, BREAK],
@@ -203,6 +205,8 @@ export const PLATFORM_EDITS: readonly Case[] = [
     }),
     [
       ['platform.image', {}, { image: 'projects/project-a/global/images/own' }, CODE, CODE],
+      ['platform.outboundHttps', {}, { outboundHttps: true }, WIDER, BREAK],
+      ['platform.reach', {}, { reach: [{ network: '203.0.113.0/24', port: 5432 }] }, WIDER, BREAK],
       ['platform.project', {}, { project: 'project-b' }, UNKNOWN, UNKNOWN],
       ['platform.diskSize', {}, { diskSize: 200 }, '', 'CAPACITY'],
     ],

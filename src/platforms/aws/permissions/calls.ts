@@ -8,6 +8,8 @@ export interface Calls {
   readonly changes?: readonly string[];
   /** On something that Amazon has made, and that has no tags before. */
   readonly adopts?: readonly string[];
+  /** Calls that no tag can limit. */
+  readonly unscoped?: readonly string[];
   /** The service that is given a role. */
   readonly passesRoleTo?: string;
   /** The service whose own role is made with its first resource in an account. */
@@ -52,6 +54,24 @@ export const CALLS: Readonly<Record<string, Calls>> = {
     reads: ec2('DescribeRouteTables'),
     creates: ec2('CreateRouteTable'),
     changes: ec2('DeleteRouteTable'),
+  },
+  aws_route: { reads: ec2('DescribeRouteTables'), changes: ec2('CreateRoute', 'DeleteRoute', 'ReplaceRoute') },
+  aws_internet_gateway: {
+    reads: ec2('DescribeInternetGateways'),
+    creates: ec2('CreateInternetGateway'),
+    changes: ec2('AttachInternetGateway', 'DeleteInternetGateway', 'DetachInternetGateway'),
+  },
+  aws_eip: {
+    reads: ec2('DescribeAddresses', 'DescribeAddressesAttribute'),
+    creates: ec2('AllocateAddress'),
+    changes: ec2('ReleaseAddress'),
+    // The provider repeats this after the NAT gateway is gone, when IAM finds no address whose tag it could check.
+    unscoped: ec2('DisassociateAddress'),
+  },
+  aws_nat_gateway: {
+    reads: ec2('DescribeNatGateways', 'DescribeNetworkInterfaces'),
+    creates: ec2('CreateNatGateway'),
+    changes: ec2('DeleteNatGateway'),
   },
   aws_subnet: {
     reads: ec2('DescribeNetworkInterfaces', 'DescribeSubnets'),

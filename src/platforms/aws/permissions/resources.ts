@@ -48,6 +48,11 @@ export function writing(stack: Stack): readonly Statement[] {
         ...['network-interface', 'security-group', 'subnet', 'volume'].map((kind) => `${ec2}:${kind}/*`),
       ],
     ),
+    ...allow(
+      'Unscoped',
+      calls.flatMap(({ unscoped = [] }) => unscoped),
+      [`${ec2}:*/*`],
+    ),
     ...allow('DefaultGroup', adopted, [`${ec2}:security-group/*`], { Null: { [`aws:ResourceTag/${TAG}`]: 'true' } }),
     ...byTag(
       stack,

@@ -105,6 +105,8 @@ function reachesMore({ targets }: Rule, { targets: fewer }: Rule): boolean {
 
 /** True for a new firewall, and for a rule of a new firewall: it protected nothing before. */
 function isPartOfNew({ raw, change }: Reviewed, around: Surroundings): boolean {
+  // Quorate's option `outboundHttps` needs approval in a first deploy, too.
+  if (raw.name === 'outbound_https') return false;
   const owners = ownersOf(raw.type);
   return change.kind === 'create' && (owners.length === 0 || around.isNew(raw, owners));
 }

@@ -36,6 +36,9 @@ const shown = (texts: readonly string[], masker: Masker) =>
 
 function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Found[] {
   const path = stringField(after, 'path') ?? '';
+  // See `checkIssuerBefore`. The provider marks what is written as sensitive.
+  if (raw.type === 'vault_generic_endpoint' && path === 'auth/issuer-check/config')
+    return [{ code: 'QRV-VALUE-UNKNOWN', title: say`a login trusts a new issuer or CA: check its oidc_discovery_url` }];
   if (/^vault_generic_(?:endpoint|secret)$/.test(raw.type) && /^\/?(?:sys|auth|identity)\//.test(path))
     return [{ code: 'QRV-VALUE-UNKNOWN', title: say`cannot tell what a direct write to ${masker.text(path)} allows` }];
   const [old = '', text = ''] = [raw.change.before, after].map((values) => stringField(values, 'policy'));

@@ -1,4 +1,5 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { BlockList } from 'node:net';
 import { basename, join } from 'node:path';
 import { App, TerraformStack } from 'cdktf';
 import { execa } from 'execa';
@@ -24,6 +25,7 @@ const COMMON = {
   diskSize: 64,
   snapshotLockDays: 7,
   uniqueName: 'acme-prod',
+  reach: [{ network: '10.3.0.0/24', port: 53 }],
 };
 const ABOUT = {
   azure: {
@@ -39,7 +41,6 @@ const ABOUT = {
         resourceGroup: 'vault',
         zones: ['1', '3'],
         tags: { owner: 'us' },
-        reach: [{ network: '10.3.0.0/24', port: 53 }],
       },
       image: HUB.replace(/Microsoft.*/, 'Microsoft.Compute/images/vault'),
     },
@@ -48,7 +49,6 @@ const ABOUT = {
       [{ region: 'West Europe' }, "like 'westeurope'"],
       [{ peers: [HUB.replace('4444-4444', '5555-5555')] }, 'same subscription'],
       [{ peers: [], subnet: 'vault', cidr: '10.1.4.0/24' }, 'az network vnet subnet show'],
-      [{ reach: [{ network: '0.0.0.0/0', port: 443 }] }, '/8 at the widest'],
     ],
   },
   google: {
@@ -154,13 +154,37 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
 
   test('has nothing public, and creates nothing before the preflight has passed', () => {
     const { resource } = synth();
-    expect(JSON.stringify(resource)).not.toMatch(
+    expect(JSON.stringify(resource, (_, block) => (block?.deny ? undefined : block))).not.toMatch(
       /public_ip|access_config|0\.0\.0\.0|"public_network_access_enabled":true|allow_stopping/,
     );
     const own = Object.entries<Json>(resource).flatMap(([type, blocks]) =>
       type.startsWith(provider) ? Object.values<Json>(blocks) : [],
     );
     expect(own.filter(({ depends_on }) => !depends_on.includes('quorate_preflight.preflight'))).toEqual([]);
+  });
+
+  test('has NAT only for outboundHttps in its own network, which replaces no machine', () => {
+    const stacks = [{}, { outboundHttps: true }, { ...every, outboundHttps: true }].map((props) => synth(props));
+    const have = (name: string) =>
+      stacks.map(({ resource }) => Object.values<Json>(resource).some((all) => name in all));
+    expect([have('outbound_https'), have('nat')]).toEqual([
+      [false, true, true],
+      [false, true, false],
+    ]);
+    expect(stacks[1].locals.quorate_machine_a.resources).toEqual(stacks[0].locals.quorate_machine_a.resources);
+  });
+
+  test.runIf(name === 'google')("denies public addresses in an existing subnet, once Google's APIs are allowed", () => {
+    const { no_internet, google_apis } = synth({ ...every, cidr: '11.1.4.0/24' }).resource.google_compute_firewall;
+    expect(no_internet).toMatchObject({ direction: 'EGRESS', deny: [{ protocol: 'all' }] });
+    expect(no_internet.depends_on).toContain('google_compute_firewall.google_apis');
+    expect(google_apis.priority).toBeLessThan(no_internet.priority);
+    const denied = new BlockList();
+    for (const range of no_internet.destination_ranges)
+      denied.addSubnet(range.split('/')[0], Number(range.split('/')[1]));
+    const outside = ['9.255.255.255', '11.1.3.255', '11.1.5.0', '172.32.0.0', '203.0.113.1'];
+    const inside = ['10.0.0.0', '11.1.4.0', '11.1.4.255', '172.31.255.255', '192.168.1.1'];
+    expect([...outside, ...inside].filter((address) => denied.check(address))).toEqual(outside);
   });
 
   test.each([true, false])('protects what opens data with deletionProtection: %s', (deletionProtection) => {
@@ -203,6 +227,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
 
   test.each([
     ...wrong,
+    [{ reach: [{ network: '0.0.0.0/0', port: 443 }] }, '/8 at the widest'],
     [{ peers: [] }, 'operators need a route to them'],
     [{ operators: ['0.0.0.0/0'] }, '/8 at the widest'],
     [{ cidr: '10.0.0.0/28' }, '/27 or wider'],
@@ -214,7 +239,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   });
 
   test('has permissions for every type that it declares, and none with which a reviewer changes anything', async () => {
-    for (const configuration of [synth(), synth(every)]) {
+    for (const configuration of [synth({ outboundHttps: true }), synth(every)]) {
       const { permissions, unknown } = (await accountOf([], { type: name })).permissions(
         'prod',
         configuration,
@@ -234,6 +259,9 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
 
   test.runIf(HAS_CLOUD_PROVIDERS)('is valid for the real provider with every option', async () => {
     const { terraform, provider: blocks, resource, data, removed } = synth(every, { port: 443 });
+    // Only Quorate's own network has NAT. One run of the provider checks both.
+    for (const [type, more] of Object.entries<Json>(synth({ outboundHttps: true }).resource))
+      resource[type] = { ...more, ...resource[type] };
     // What Quorate's provider gives is a variable here.
     const own = {
       provider: { [provider]: blocks[provider] },

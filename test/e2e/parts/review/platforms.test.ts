@@ -103,6 +103,7 @@ test.runIf(HAS_PROVIDER)(
     const strong = await planned(
       onAws({
         auditDays: 90,
+        outboundHttps: true,
         alarmTopicArn: 'arn:aws:sns:eu-west-1:123456789012:alarms',
         reach: [{ network: '10.9.0.0/24', port: 5432 }],
       }),
@@ -124,6 +125,7 @@ test.runIf(HAS_PROVIDER)(
       'platform.clients': ['QRV-NET-WIDENED', 'QRV-CLIENTS-BREAK'],
       'platform.volume.size': ['QRV-CAPACITY', ''],
       'platform.alarmTopicArn': ['QRV-MONITORING-OFF', ''],
+      'platform.outboundHttps': ['QRV-CLIENTS-BREAK', 'QRV-NET-WIDENED'],
       'platform.reach': ['QRV-CLIENTS-BREAK', 'QRV-NET-WIDENED'],
     });
   },

@@ -10,6 +10,7 @@ import {
   Platform,
   Snapshots,
 } from '../../../../src/constructs/index.js';
+import { CALLS } from '../../../../src/platforms/aws/permissions/calls.js';
 import { replaceAssets } from '../../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets, type Synthesised, synthesise } from '../../../support/stacks/synth.js';
 
@@ -172,6 +173,23 @@ describe('a cluster on AWS', () => {
     });
     expect(() => stackWith({ reach: [{ network: '0.0.0.0/0', port: 443 }] })).toThrow('/8 at the widest');
     expect(() => stackWith({ reach: [{ network: '10.9.0.0/24', port: 0 }] })).toThrow('a port from 1 to 65535');
+  });
+
+  it('routes outboundHttps through a NAT gateway in the same zone, and creates none in an existing VPC', () => {
+    const stack = stackWith({ outboundHttps: true });
+    const value = (address: string, name: string) => valuesOf(stack, address)[name];
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.outbound_https')).toMatchObject({
+      cidr_ipv4: '0.0.0.0/0',
+      from_port: 443,
+      to_port: 443,
+    });
+    const table = value('aws_route_table_association.private_2', 'route_table_id');
+    expect(table).toBe('${aws_route.nat_2.route_table_id}');
+    expect(value('aws_vpc_endpoint.s3', 'route_table_ids')).toContain(table);
+    expect(value('aws_subnet.nat_2', 'availability_zone')).toBe(value('aws_subnet.private_2', 'availability_zone'));
+    expect(stack.blocks.filter(({ address, type }) => address.startsWith('aws_') && !(type in CALLS))).toEqual([]);
+    const gateways = ({ blocks }: typeof stack) => blocks.filter(({ type }) => type === 'aws_nat_gateway').length;
+    expect([stack, stackWith({}), stackWith({ outboundHttps: true, vpc: NETWORK })].map(gateways)).toEqual([3, 0, 0]);
   });
 
   it('lets machines reach DNS servers by UDP too, and no other service', () => {

@@ -138,6 +138,7 @@ function layoutOf(world: World): Layout {
   const isOpen = (source: string, instance: Json, port: number) =>
     world
       .all('firewalls')
+      .filter(({ direction }) => direction !== 'EGRESS')
       .some(
         ({ sourceRanges, targetServiceAccounts, allowed }) =>
           isWithin(source, sourceRanges) &&

@@ -1,0 +1,80 @@
+// Google Cloud allows all egress by default. These rules close the internet, and leave private ranges to the network's owner.
+import { BlockList } from 'node:net';
+import { Fn, type TerraformResource } from 'cdktf';
+import type { Network, Project } from './network.js';
+import type { GooglePlatformProps } from './props.js';
+
+/** What a VPC uses internally without taking public addresses, and the metadata server. */
+const PRIVATE = [
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+  '240.0.0.0/4',
+];
+/** restricted.googleapis.com and private.googleapis.com, to which a network's DNS may point Google's APIs. */
+const API_ADDRESSES = ['199.36.153.4/30', '199.36.153.8/30'];
+/** Of the protocols that Cloud NAT carries. */
+const ALL_BUT_HTTPS = [{ protocol: 'tcp', ports: ['0-442', '444-65535'] }, { protocol: 'udp' }, { protocol: 'icmp' }];
+
+/** The egress rules for the machines of this service account, and Cloud NAT if they need it. */
+export function egressOf(
+  { blocks, prefix }: Project,
+  { network, project, made }: Network,
+  account: string,
+  { subnet, outboundHttps, reach = [] }: GooglePlatformProps,
+  cidr: string,
+): TerraformResource[] {
+  const rule = (id: string, values: object, dependsOn: TerraformResource[] = []) => {
+    const name = `${prefix}-${id.replace('_', '-')}`;
+    const common = { name, network, project, direction: 'EGRESS', target_service_accounts: [account] };
+    return blocks.resource('compute_firewall', id, { ...common, ...values }, { dependsOn });
+  };
+  const allow = (id: string, destination_ranges: readonly string[], port: number) => {
+    const protocols = port === 53 ? ['tcp', 'udp'] : ['tcp'];
+    return rule(id, {
+      priority: 999,
+      destination_ranges,
+      allow: protocols.map((protocol) => ({ protocol, ports: [String(port)] })),
+    });
+  };
+  const allowed = reach.map(({ network: range, port }, index) => allow(`reach_${index}`, [range], port));
+  if (outboundHttps) allowed.push(allow('outbound_https', ['0.0.0.0/0'], 443));
+  else if (subnet) {
+    const published = blocks.data('netblock_ip_ranges', 'apis');
+    published.addOverride('range_type', 'default-domains-netblocks');
+    allowed.push(allow('google_apis', Fn.concat([published.getListAttribute('cidr_blocks_ipv4'), API_ADDRESSES]), 443));
+  }
+  // Without NAT, port 443 leads only to Google's APIs. So in Quorate's network, unsealing depends on no list of addresses.
+  const deny = subnet ? [{ protocol: 'all' }] : ALL_BUT_HTTPS;
+  const denied = rule(
+    'no_internet',
+    { priority: 1000, destination_ranges: rangesOutside([...PRIVATE, cidr]), deny },
+    allowed,
+  );
+  if (subnet || !outboundHttps) return [...allowed, denied];
+  const router = blocks.resource('compute_router', 'nat', { name: prefix, network }, { dependsOn: [...made, denied] });
+  const nat = blocks.resource('compute_router_nat', 'nat', {
+    name: prefix,
+    router: router.getStringAttribute('name'),
+    nat_ip_allocate_option: 'AUTO_ONLY',
+    source_subnetwork_ip_ranges_to_nat: 'ALL_SUBNETWORKS_ALL_IP_RANGES',
+  });
+  return [...allowed, denied, nat];
+}
+
+/** All other IPv4 addresses, as CIDRs: a firewall rule takes no exceptions. */
+function rangesOutside(excluded: readonly string[], first = 0, prefix = 0): string[] {
+  const address = [24, 16, 8, 0].map((shift) => (first >>> shift) & 255).join('.');
+  const overlapping = excluded.flatMap((range) => {
+    const [base = '', length] = range.split('/');
+    const wider = new BlockList();
+    wider.addSubnet(base, Math.min(prefix, Number(length)));
+    return wider.check(address) ? [Number(length)] : [];
+  });
+  if (overlapping.length === 0) return [`${address}/${prefix}`];
+  if (overlapping.some((length) => length <= prefix)) return [];
+  return [first, first + 2 ** (31 - prefix)].flatMap((half) => rangesOutside(excluded, half, prefix + 1));
+}
