@@ -38,6 +38,9 @@ export async function installFor(tier, env = process.env) {
   await fromCondaForge('terraform-provider-azurerm', '4.74.0', 'plugins');
   await fromCondaForge('terraform-provider-google', '7.33.0', 'plugins');
   if (tier === 'long') await fromCondaForge('terraform-provider-vault', '5.9.0', 'plugins');
+  if (tier === 'long') await fromCondaForge('kubernetes-server', '1.34.3', 'bin/kube-apiserver');
+  if (tier === 'long') await fromCondaForge('etcd', '3.4.16', 'bin/etcd');
+  if (tier === 'long') await fromCondaForge('kubernetes-client', '1.34.3', 'bin/kubectl');
   const consul = tier === 'long' && (await fromCondaForge('consul', '1.7.3', 'bin/consul'));
   if (consul) env.QUORATE_TEST_CONSUL ||= join(consul, 'bin');
   for (const [name, version, program, variable] of NEWEST) {
