@@ -9,6 +9,7 @@ const NEEDS_A_VIRTUAL_MACHINE = ['image disk'];
 
 /** Options that make a command another operation. */
 const VARIANTS = [
+  'adopt --in-place',
   'adopt --join',
   'adopt --snapshot',
   'adopt --take-over',

@@ -7,7 +7,7 @@ const TOKEN = { VAULT_TOKEN: 'hvs.secret' };
 const URL = 'https://vault.example.com:8200';
 
 test.each<[string, readonly string[], Readonly<Record<string, string>>, RegExp]>([
-  ['two ways at once', ['test', '--join', URL, '--leave'], TOKEN, /one of --snapshot FILE, --join URL/],
+  ['two ways at once', ['test', '--join', URL, '--leave'], TOKEN, /one of --in-place, --snapshot FILE, --join URL/],
   ['no environment', ['--take-over'], TOKEN, /expected an environment/],
   ['no token', ['test', '--join', URL, '--ca-file', 'ca.pem'], {}, /VAULT_TOKEN is empty/],
   ['no TLS', ['test', '--join', 'http://vault.example.com:8200'], TOKEN, /a server with TLS/],

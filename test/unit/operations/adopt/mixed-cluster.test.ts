@@ -12,6 +12,13 @@ test.each([
   expect(votesAfter({ members }, change)).toBe(figures);
 });
 
+test('voters that share a server fail together', () => {
+  const hosts = { 'vault-1': 'one', 'vault-2': 'two', 'vault-3': 'three', a: 'one', b: 'two', c: 'three' };
+  const after = (...left: string[]) => votesAfter({ members, hosts }, { joined: ['a', 'b', 'c'], left });
+  expect(after()).toBe('6 voters on 3 servers, of which 1 may fail (quorum 4)');
+  expect(after('vault-1', 'vault-2')).toBe('4 voters on 3 servers, of which 0 may fail (quorum 3)');
+});
+
 test('an engine leads on any machine without audit devices, or with one that needs no file', () => {
   const file = (file_path: string) => ({ type: 'file', options: { file_path } });
   expect(opensAnywhere({})).toBe(true);
