@@ -43,6 +43,7 @@ const onHosts = (first: object, props: object) => ({
   ),
 });
 
+const roots = 'test/unit/cli/fixtures/evidence/authority.pem';
 const files = Certificate.onServers('/a', '/b');
 const proxied = (remote: boolean) => Certificate.atProxy('https://vault.example', { remote });
 const onServers = ({ first, auditFiles = [], ...rest }: { first?: object; auditFiles?: string[] }) => ({
@@ -58,6 +59,8 @@ export const PLATFORM_EDITS: readonly Case[] = [
   ...casesOf(
     (props: object) => onServers(props),
     [
+      ['certificate', {}, { certificate: undefined }, BREAK, BREAK],
+      ['certificate.roots', {}, { certificate: Certificate.onServers('/a', '/b', { roots }) }, BREAK, BREAK],
       ['hosts.listener', {}, { certificate: proxied(false) }, `${BREAK} ${WEAKER}`, BREAK],
       ['hosts.listener.tlsCertFile', {}, { first: { tlsCertFile: '/c' } }, '', ''],
       ['hosts.listener.tlsKeyFile', {}, { first: { tlsKeyFile: '/c' } }, '', ''],
