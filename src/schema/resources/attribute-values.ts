@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { type AttributeType, attributeTypeOf } from './attribute-type.js';
 import type { Attribute, AttributeKind, Attributes } from './attributes.js';
 
 /** Value of one attribute as handlers read it. */
@@ -35,7 +36,25 @@ export function configSchema<A extends Attributes>(attributes: A): z.ZodType<Con
     .filter(([, { kind }]) => kind !== 'computed')
     .map(([name, { kind, type, default: value = null }]) => [
       name,
-      kind === 'required' ? type : type.nullish().transform((given) => given ?? value),
+      z.preprocess(
+        (given) => filled(given, attributeTypeOf(type, name)),
+        kind === 'required' ? type : type.nullish().transform((given) => given ?? value),
+      ),
     ]);
   return z.object(Object.fromEntries(shape)) as z.ZodType<ConfigOf<A>>;
+}
+
+/** The value with the nested members that it leaves out. */
+function filled(value: unknown, type: AttributeType): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const given = new Map<string, unknown>(Object.entries(value));
+  if (type.kind === 'list') return [...given.values()].map((item) => filled(item, type.element));
+  if (type.kind === 'map')
+    return Object.fromEntries([...given].map(([key, item]) => [key, filled(item, type.element)]));
+  if (type.kind !== 'object') return value;
+  const members = Object.entries(type.members).map(([key, one]) => [
+    key,
+    filled(given.get(key), one.type) ?? one.absent,
+  ]);
+  return Object.fromEntries(members.filter(([, member]) => member !== undefined));
 }

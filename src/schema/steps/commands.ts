@@ -98,6 +98,7 @@ export type CommandStep =
   | { readonly type: 'remove-leader'; readonly node: string }
   | { readonly type: 'take-over-server'; readonly server: string; readonly unit: string }
   | { readonly type: 'restart-old-unit'; readonly server: string; readonly unit: string }
+  | { readonly type: 'record-nodes'; readonly nodes: readonly string[] }
   | { readonly type: 'set-up-logins'; readonly environment: string }
   | { readonly type: 'check-as-deploy'; readonly environment: string }
   // At the end of every operation

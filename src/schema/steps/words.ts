@@ -135,6 +135,7 @@ const WORDS: Words = {
   'remove-leader': ({ node }) => `move leadership from ${node}, and remove it`,
   'take-over-server': ({ server, unit }) => `move the clients of ${server} to its node, and stop and mask ${unit}`,
   'restart-old-unit': ({ server, unit }) => `start ${unit} on ${server}, and join it to the cluster`,
+  'record-nodes': ({ nodes }) => `record the nodes ${nodes.join(', ')} in a new store`,
   'set-up-logins': ({ environment }) => `set up the logins of ${environment}`,
   'check-as-deploy': ({ environment }) => `check it as any deploy of ${environment} does`,
 
