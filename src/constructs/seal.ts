@@ -38,6 +38,12 @@ export interface AwsKmsProps {
    * @default the role of the machine
    */
   readonly credentialsFile?: string;
+  /**
+   * Name under which `quorate keys credentials` has stored an AWS credentials file with a `[default]` profile. A new
+   * name gives the nodes another file.
+   * @default `credentialsFile`, or the role of the machine
+   */
+  readonly credentialsId?: string;
 }
 
 /** A key in Azure Key Vault. */
@@ -185,7 +191,10 @@ export class Seal {
   }
 
   /** A key in AWS KMS. */
-  static awsKms({ keyId, region, endpoint, credentialsFile }: AwsKmsProps): Seal {
+  static awsKms({ keyId, region, endpoint, credentialsFile, credentialsId }: AwsKmsProps): Seal {
+    if (credentialsFile !== undefined && credentialsId !== undefined) {
+      throw new Error('A key in AWS KMS takes credentialsId or credentialsFile, received both');
+    }
     if (endpoint !== undefined && !URL.canParse(endpoint)) {
       throw new Error(`An endpoint is a URL, for example 'https://kms.example.net', received '${endpoint}'`);
     }
@@ -197,6 +206,7 @@ export class Seal {
       region,
       ...(endpoint && { endpoint }),
       ...(credentialsFile && { credentials_file: credentialsFile }),
+      ...credentialsOf(credentialsId),
     });
   }
 

@@ -113,6 +113,7 @@ const ROWS = {
       endpoint: text.optional(),
       /** Credentials file on the machine, in the format of the AWS CLI; without one, the machine's role is used. */
       credentials_file: text.optional(),
+      credentials_id: credentialsId,
     }),
     {
       keyName: (seal) => `${seal.region}/${seal.kms_key_id}`,

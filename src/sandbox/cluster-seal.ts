@@ -57,11 +57,15 @@ const OWN_SERVER = { address: '127.0.0.1', port: CREDENTIALS_PORT };
 
 /** @throws QuorateError `QRT-FENCE` for a seal that only the machines can use */
 export function assertUsable(seal: SealConfiguration): void {
-  if (SEALS[seal.type].endpoints && (seal.type !== 'awskms' || existsSync(seal.credentials_file ?? ''))) return;
+  if (
+    SEALS[seal.type].endpoints &&
+    (seal.type !== 'awskms' || seal.credentials_id || existsSync(seal.credentials_file ?? ''))
+  )
+    return;
   throw new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key: only the machines have access to it`,
-    'The sandbox supports every seal except pkcs11, and awskms only with a credentialsFile that also exists on this host. Restore the snapshot in a separate account whose network reaches only the key service.',
+    'The sandbox supports every seal except pkcs11, and awskms only with a credentialsId, or a credentialsFile that also exists on this host. Restore the snapshot in a separate account whose network reaches only the key service.',
   );
 }
 
@@ -133,7 +137,7 @@ export async function machineSealAccess(
   manifest: SnapshotManifest,
   transitAt: Endpoint,
 ): Promise<MachineSealAccess> {
-  if (usesOperator(seal) || (seal.type === 'awskms' && !seal.credentials_file))
+  if (usesOperator(seal) || (seal.type === 'awskms' && !seal.credentials_file && !seal.credentials_id))
     return { secrets: NONE, identity: true };
   assertUsable(seal);
   if (seal.type !== 'peers') return { ...(await storedAccess(environment, seal)), identity: false };
@@ -149,7 +153,7 @@ async function storedAccess(environment: Environment, seal: SealConfiguration): 
     const serverCa = bundle((await signer.authorities()).server);
     return { secrets: { ...NONE, token: await sealTokenFor(environment, 'drill') }, serverCa };
   }
-  if (seal.type === 'awskms') {
+  if (seal.type === 'awskms' && !seal.credentials_id) {
     return { secrets: { ...NONE, credentials: await readFile(seal.credentials_file ?? '', 'utf8') } };
   }
   const id = credentialsIdOf({ seal });

@@ -7,6 +7,7 @@ const READS_FORMAT = 5;
 export function asKeptBy(format: number | undefined, configuration: RuntimeConfiguration): RuntimeConfiguration {
   const has = (since: number) => (format ?? 1) >= since;
   const known = (one: SealConfiguration) => {
+    if (one.type === 'awskms' && !has(10)) return { ...one, credentials_id: undefined };
     if (one.type === 'pkcs11' && !has(9)) return { ...one, rsa_oaep_hash: undefined };
     return has(8) ? one : withoutWrapping(has(6) ? one : beforeSix(one));
   };

@@ -100,7 +100,7 @@ trackOptions('Seal', Seal, {
   shamir: [],
   static: [{ keyId: true }],
   peers: [{ tpm: true, hsm: { lib: true, tokenLabel: true, keyId: true, credentialsId: true } }],
-  awsKms: [{ keyId: true, region: true, endpoint: true, credentialsFile: true }],
+  awsKms: [{ keyId: true, region: true, endpoint: true, credentialsFile: true, credentialsId: true }],
   azureKeyVault: [
     {
       tenantId: true,
