@@ -8,8 +8,8 @@ export {
   takenAddressFix,
 } from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
-export { firewallCommands, firewallFix, rejectedRedirect } from './hosted/firewall.js';
-export { type ForeignEngine, foreignEngines } from './hosted/foreign-engines.js';
+export { firewallCommands, firewallFix, rejectedRedirect, unmatchedUfwRules } from './hosted/firewall.js';
+export { assertNotServed, type ForeignEngine, foreignEngines } from './hosted/foreign-engines.js';
 export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { blockedSources } from './hosted/reachability.js';

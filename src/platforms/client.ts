@@ -96,6 +96,8 @@ export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' |
 
 /** Makes machines in servers that exist, and removes them. */
 export interface Hosting {
+  /** @throws QuorateError `QRT-ADOPT` when a Vault or OpenBao serves this port of the host; also those of the login */
+  assertNotServed(host: Host, port: number, signal?: AbortSignal): Promise<void>;
   /** Checks the host's certificate files. @throws QuorateError `QRT-SERVER-CERTIFICATE`; also those of the login */
   assertCertificate(host: Host, server: ServerListener, signal?: AbortSignal): Promise<void>;
   /**

@@ -39,6 +39,24 @@ export async function firewallCommands(
   return { firewall, commands: missing.length === 0 ? [] : [...missing.map(allow), ...after] };
 }
 
+/** The commands that give the nodes' ports each rule with which an active ufw admits clients to this port. */
+export async function unmatchedUfwRules(shell: Pick<HostShell, 'run'>, port: number): Promise<string[]> {
+  const lines = (await shell.run('list its firewall rules', `${FIREWALLS.ufw.rules} || true`)).split('\n');
+  const rules = lines.flatMap((line) => {
+    const [, rule] = /^ufw (?:allow|limit) (?!out )(.*?)(?: comment .*)?$/.exec(line) ?? [];
+    const [, ports = ''] = /(?:^|\bto \S+ port )([\d,:]+)/.exec(rule ?? '') ?? [];
+    const [[, on = ''] = [], [, from = 'any'] = []] = [/\b(in on \S+ )/, /\bfrom (\S+)/].map(
+      (part) => part.exec(line) ?? [],
+    );
+    const ranges = ports.split(',').map((range) => range.split(':').map(Number));
+    const admits = (one: number) => ranges.some(([least = 0, most = least]) => least <= one && one <= most);
+    return rule ? { admits, command: FIREWALLS.ufw.allow(from).replace('proto', () => `${on}proto`) } : [];
+  });
+  const present = rules.filter(({ admits }) => admits(first) && admits(last)).map(({ command }) => command);
+  const needed = new Set(rules.filter(({ admits }) => admits(port)).map(({ command }) => command));
+  return [...needed].filter((command) => !present.includes(command));
+}
+
 /** ufw lists a single address without its prefix length. */
 function wordsOf(line: string): string[] {
   return line.split(/[\s"]+/).map((word) => word.replace(/\/32$/, ''));

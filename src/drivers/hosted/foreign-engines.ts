@@ -1,4 +1,4 @@
-import { PORTS } from '../../schema/index.js';
+import { PORTS, QuorateError } from '../../schema/index.js';
 import type { HostShell } from './shell.js';
 
 /** A Vault or OpenBao server process on a host that is not one of Quorate's nodes. */
@@ -33,4 +33,20 @@ export async function foreignEngines(shell: HostShell): Promise<readonly Foreign
     const counts = unit !== null || isPortUsed || (inContainer && /\/(docker|libpod)-\w+\.scope/.test(group));
     return counts ? { pid: Number(pid), inContainer, unit } : [];
   });
+}
+
+/** A port that a node needs is in use on a host that runs such an engine. Stopping that would be an outage. */
+export function servedPort(port: number | string, environment = 'ENV') {
+  return {
+    problem: `it runs a Vault or OpenBao that Quorate does not manage, and port ${port} is in use`,
+    fix: `Leave it running: \`quorate adopt ${environment} --in-place\` takes it over without downtime. For a separate cluster, set another \`port\`.`,
+  };
+}
+
+/** @throws QuorateError `QRT-ADOPT` when a new cluster would take this port from such an engine */
+export async function assertNotServed(shell: HostShell, port: number, environment: string): Promise<void> {
+  const listeners = await shell.run('list its ports', `ss -Hltn sport = :${port}`);
+  if (listeners === '' || (await foreignEngines(shell)).length === 0) return;
+  const { problem, fix } = servedPort(port, environment);
+  throw new QuorateError('QRT-ADOPT', `${shell.host.address} cannot get a new cluster: ${problem}`, fix);
 }

@@ -12,6 +12,7 @@ import {
   TPM_DEVICE,
   WRAPPING_PACKAGES,
 } from '../../schema/index.js';
+import { foreignEngines, servedPort } from './foreign-engines.js';
 import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
 
@@ -27,6 +28,8 @@ export interface HostRequirements {
   readonly addresses: readonly string[];
   /** The clients' port, for nodes on the host's own address. @default 8200 */
   readonly port?: number | undefined;
+  /** Whether the node will take that port over from an installation. @default during `adopt --in-place` */
+  readonly adopts?: boolean;
   /** The hardware of the peer seal. @default none */
   readonly wrapping?: KeyWrapping | undefined;
 }
@@ -93,7 +96,7 @@ done`;
 }
 
 /** Nothing listens on the endpoint's ports, whose connections are redirected: they would be taken from whatever does. */
-function forServices({ addresses, port = PORTS.api }: HostRequirements): string {
+function forServices({ addresses, port = PORTS.api, adopts = isInPlace(process.env) }: HostRequirements): string {
   const ip = ipOf(addresses[0] ?? '');
   return `${programs('ip ss mount flock setpriv /bin/kill bash gzip')}
 if command -v nft > /dev/null; then ${filterCheck('nft')}
@@ -106,7 +109,7 @@ command -v ss > /dev/null || exit 0
 [ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
 blocks=$(seq ${BLOCK_PORTS.first} ${BLOCK_PORTS.last})
 [ ! -d ${SERVICES_HOME} ] || blocks=
-for port in ${isInPlace(process.env) ? '' : port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
+for port in ${adopts ? '' : port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
 }
 
 /** Sends no PIN, and stores nothing in a TPM. A container has the tools and the HSM's library in its image. */
@@ -134,7 +137,12 @@ ${forWrapping(needs)}
 )
 ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
   const output = await shell.run('be examined', script);
-  return [...output.split('\n').flatMap((line) => problemOf(line.split(' '), needs) ?? []), ...filterProblems(output)];
+  const { port = PORTS.api } = needs;
+  const lines = output.split('\n');
+  const isServed = lines.includes(`port ${port}`) && (await foreignEngines(shell)).length > 0;
+  const problemIn = (line: string) =>
+    isServed && line === `port ${port}` ? servedPort(port) : problemOf(line.split(' '), needs);
+  return [...lines.flatMap((line) => problemIn(line) ?? []), ...filterProblems(output)];
 }
 
 function problemOf(
@@ -192,7 +200,7 @@ function problemOf(
     case 'port':
       return {
         problem: `another program listens on port ${value}`,
-        fix: `Stop that program: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
+        fix: `Move that listener to another port: \`ss -ltnp sport = :${value}\` shows it. For clients, the cluster's \`port\` selects another port.`,
       };
     case 'tpm':
       return {

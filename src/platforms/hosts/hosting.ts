@@ -1,5 +1,12 @@
 import { OpStateStore } from '../../cluster/index.js';
-import { assertHostReady, type HostShell, type NodeOnHost, newMachineId, nodesOnHost } from '../../drivers/index.js';
+import {
+  assertHostReady,
+  assertNotServed,
+  type HostShell,
+  type NodeOnHost,
+  newMachineId,
+  nodesOnHost,
+} from '../../drivers/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
@@ -85,6 +92,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     start,
     assertFree: (host, addresses, signal) =>
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
+    assertNotServed: (host, port, signal) =>
+      servers.logIn(host, (shell) => assertNotServed(shell, port, owner.name), { signal }),
     assertCertificate: (host, server, signal) =>
       servers.logIn(host, (shell) => assertServerCertificate(shell, server), { signal }),
     create: (request) =>

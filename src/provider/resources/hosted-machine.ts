@@ -6,7 +6,7 @@ import { drain, type Environment, noteImage, updateMonitoring } from '../../envi
 import { imageDir } from '../../image/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
-import { hasCode, hasPortBlock, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasCode, hasPortBlock, isInPlace, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
@@ -22,7 +22,7 @@ type Served = Pick<Config, 'environment' | 'host' | 'login' | 'node_addresses' |
 
 const seed = z.looseObject({
   access: z.looseObject({}),
-  services: z.looseObject({}).optional(),
+  services: z.looseObject({ port: z.number() }).optional(),
   virtual_ip: z.looseObject({ address: z.string() }).optional(),
 });
 
@@ -158,17 +158,20 @@ function addressesOf({ node_addresses: nodes, seed: json }: Config) {
   return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };
 }
 
-const OTHER_NODE = ['QRT-STORE-MISSING', 'QRT-STORE-OUTDATED', 'QRT-ADDRESS-IN-USE'];
+const OTHER_NODE = ['QRT-STORE-MISSING', 'QRT-STORE-OUTDATED', 'QRT-ADDRESS-IN-USE', 'QRT-ADOPT'];
 
-/** Looks for other nodes on the host of a first deploy. If a plan cannot log in to it, the create does that. */
+/** Looks for other nodes and engines on the host of a first deploy. If a plan cannot log in to it, the create does that. */
 async function checkHost(environment: Environment, config: Config, signal: AbortSignal): Promise<void> {
   if (await readSpec(environment.store)) return;
   const { hosting } = await environment.clientAt({ type: 'hosts' });
-  await hosting
-    ?.assertFree({ ...config.login, address: config.host }, addressesOf(config), signal)
-    .catch((error: unknown) => {
-      if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
-    });
+  const host = { ...config.login, address: config.host };
+  const { services } = seed.parse(JSON.parse(config.seed));
+  try {
+    await hosting?.assertFree(host, addressesOf(config), signal);
+    if (services && !isInPlace(process.env)) await hosting?.assertNotServed(host, services.port, signal);
+  } catch (error) {
+    if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
+  }
 }
 
 /** Refuses a plan after which clients would reject the server. If a plan cannot log in to it, the create does that. */
