@@ -43,7 +43,7 @@ export {
   operatorIdentityFor,
   reviewerIdentityFor,
 } from './working/operator-identity.js';
-export { keepSealCredentials, sealCredentials } from './working/seal-credentials.js';
+export { keepSealCredentials, sealCredentials, storedCredentials } from './working/seal-credentials.js';
 export { ensureStaticSealKey, staticSealKeys } from './working/seal-keys.js';
 export { storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';

@@ -2,7 +2,7 @@ export { ENDED, type Endpoint, endpointIn } from '../protocol/sandbox/network.js
 export { Baseline } from './baseline.js';
 export { byCause, type Symptom } from './causes.js';
 export { ClusterCopy, type CopyRequest, drillSockets, sharesForCopy } from './cluster-copy.js';
-export { assertUsable } from './cluster-seal.js';
+export { assertUsable, sealEndpoints, settingsOf } from './cluster-seal.js';
 export { SPACE_FACTOR } from './enclosure.js';
 export { assertLinux, Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
 export * from './probes/index.js';

@@ -9,6 +9,7 @@ import { OldServer, THROUGH_SSH } from '../../operations/adopt/in-place/old-serv
 import { type ListedServer, planTakeover } from '../../operations/adopt/in-place/plan.js';
 import { joinOutsideJob } from '../../operations/adopt/join.js';
 import { MixedCluster } from '../../operations/adopt/mixed-cluster.js';
+import { preflight } from '../../operations/adopt/preflight/preflight.js';
 import type { Preparation } from '../../operations/job/job.js';
 import { type ForeseenStep, foresee, runOperation } from '../../operations/job/run.js';
 import { type Host, IN_PLACE, QuorateError } from '../../schema/index.js';
@@ -95,13 +96,17 @@ async function hasCluster({ store }: Environment): Promise<boolean> {
   return keys !== undefined && keys.state !== 'archived';
 }
 
-async function begin(run: Run, { servers }: Stack): Promise<void> {
-  const { io, name, options, environment, token } = run;
+async function begin(run: Run, { configuration, servers }: Stack): Promise<void> {
+  const { io, name, options, environment, token, shares } = run;
   const project = findProjectDir(io.cwd);
+  const { notes, prepare } = await interruptible((signal) =>
+    preflight({ project, configuration, token, shares, env: io.env, progress: io.note, signal }),
+  );
   const { record, steps } = await planTakeover(project, name, servers, token);
-  showPlan(run, steps);
+  showPlan(run, steps, notes);
   if (options.plan) return;
   if (!options.yes) await confirm(io, name, 'the takeover');
+  await prepare();
   await new OpStateStore(environment.store).update((opState) => ({ ...opState, inPlace: record }));
   // The constructs and the provider read it, in other processes.
   process.env[IN_PLACE] = '1';

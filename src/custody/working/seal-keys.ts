@@ -11,11 +11,22 @@ const document = z.object({ keys: z.array(sealKey).min(1) });
 /**
  * Creates the key of a static seal with this id if there is none. For the holder of the lock, before any node is
  * configured. No key is ever deleted, because older snapshots need it.
+ *
+ * @param existing the key of an adopted cluster, as base64
+ * @throws QuorateError `QRT-SEAL-CREDENTIALS` when the store has another key with its id
  */
-export async function ensureStaticSealKey(working: WorkingStore, id: string): Promise<void> {
+export async function ensureStaticSealKey(working: WorkingStore, id: string, existing?: string): Promise<void> {
   const keys = (await working.read(DOCUMENT, document))?.keys ?? [];
-  if (keys.some((key) => key.id === id)) return;
-  const made = { id, key: randomBytes(KEY_BYTES).toString('base64') };
+  const kept = keys.find((key) => key.id === id)?.key;
+  if (kept !== undefined && kept !== (existing ?? kept)) {
+    throw new QuorateError(
+      'QRT-SEAL-CREDENTIALS',
+      `another key of a static seal is stored as ${id} in ${working.location}`,
+      'Nothing was changed. Adopt the cluster into an environment with another name.',
+    );
+  }
+  if (kept !== undefined) return;
+  const made = { id, key: existing ?? randomBytes(KEY_BYTES).toString('base64') };
   await working.write(DOCUMENT, { keys: [made, ...keys] });
 }
 

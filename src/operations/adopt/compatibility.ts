@@ -11,6 +11,8 @@ import {
 import {
   CERTIFICATE_MOUNT,
   type EngineRelease,
+  hasPortBlock,
+  ipOf,
   isWithin,
   pluginLabel,
   QuorateError,
@@ -44,10 +46,15 @@ export interface Candidate {
 /** What is in the way, and what to do about it. */
 export type Obstacle = readonly [what: string, fix: string];
 
-/** The first one whose condition holds. */
-export function firstObstacle(obstacles: readonly (readonly [boolean, ...Obstacle])[]): Obstacle | null {
-  const found = obstacles.find(([isThere]) => isThere);
-  return found === undefined ? null : [found[1], found[2]];
+type Conditional = readonly (readonly [boolean, ...Obstacle])[];
+
+/** Those whose condition holds. */
+export function obstaclesAmong(obstacles: Conditional): Obstacle[] {
+  return obstacles.filter(([isThere]) => isThere).map(([, what, fix]) => [what, fix]);
+}
+
+export function firstObstacle(obstacles: Conditional): Obstacle | null {
+  return obstaclesAmong(obstacles)[0] ?? null;
 }
 
 /**
@@ -98,6 +105,9 @@ export async function assertFits({ access, spec }: JobContext, { engine, members
   const agent = await access.platform.agent(node);
   const builtIn = special.length === 0 ? null : await agent.plugins();
   const known = [...(builtIn?.auth ?? []), ...(builtIn?.secret ?? [])];
+  const admitted = (await agent.status()).identity.access?.members;
+  // Nodes on their servers' own addresses always admit those servers.
+  const servers = Object.values(spec.members).flatMap(({ address }) => (hasPortBlock(address) ? ipOf(address) : []));
   const obstacle = obstacleTo(spec, {
     enterprise: health.body?.enterprise,
     seal,
@@ -107,7 +117,7 @@ export async function assertFits({ access, spec }: JobContext, { engine, members
     missingPlugins: special.filter((plugin) => !known.includes(plugin.split(' ')[0] ?? '')),
     externalPlugins: lackedByImage(await neededPlugins(engine), spec.image_plugins ?? []),
     audited: opensAnywhere(devices),
-    networks: (await agent.status()).identity.access?.members ?? null,
+    networks: admitted ? [...admitted, ...servers] : null,
   });
   if (obstacle === null) return;
   throw new QuorateError('QRT-ADOPT', obstacle[0], `${obstacle[1]} Nothing was changed.`);
@@ -139,21 +149,42 @@ export function wayToRoot(release: EngineRelease): string {
   return `\`vault operator generate-root\` generates one${first}.`;
 }
 
+/** What is in the way wherever the new nodes run. */
+export function clusterObstacles(
+  running: EngineRelease,
+  { policies, members, mounts }: Pick<Candidate, 'policies' | 'members' | 'mounts'>,
+): Obstacle[] {
+  const sick = members.filter(({ voter, healthy }) => !voter || healthy !== true).map(({ id }) => id);
+  const ours = mounts.filter((path) => [`${CERTIFICATE_MOUNT}/`, `${RENEWAL_MOUNT}/`].includes(path));
+  return obstaclesAmong([
+    [
+      !policies.includes('root'),
+      'the token in VAULT_TOKEN is not a root token',
+      `Changing members and logins needs a root token. ${wayToRoot(running)} Revoke it afterwards.`,
+    ],
+    [
+      sick.length > 0,
+      `its members ${sick.join(', ')} are not all healthy voters`,
+      'Repair it first: `vault operator raft autopilot state` shows what is wrong.',
+    ],
+    [
+      ours.length > 0,
+      `it has ${ours.join(' and ')}, which Quorate creates in its own clusters`,
+      'If no Quorate manages it any more, disable these mounts.',
+    ],
+  ]);
+}
+
 /** The first thing that is in the way; null when nothing is. */
 export function obstacleTo(
   { engine, seal: wanted, environment }: Pick<ClusterSpec, 'engine' | 'seal' | 'environment'>,
   { enterprise, seal, policies, members, mounts, missingPlugins, externalPlugins, audited, networks }: Candidate,
 ): Obstacle | null {
   const running = releaseOf({ enterprise, seal });
-  const sick = members.filter(({ voter, healthy }) => !voter || healthy !== true).map(({ id }) => id);
-  const ours = mounts.filter((path) => [`${CERTIFICATE_MOUNT}/`, `${RENEWAL_MOUNT}/`].includes(path));
   const strangers = networks === null ? [] : members.filter(({ address }) => !isAdmitted(networks, address));
+  const [unfit] = clusterObstacles(running, { policies, members, mounts });
+  if (unfit) return unfit;
   return firstObstacle([
-    [
-      !policies.includes('root'),
-      'the token in VAULT_TOKEN is not a root token',
-      `Changing members and logins needs a root token. ${wayToRoot(running)} Revoke it afterwards.`,
-    ],
     [
       seal.storage_type !== 'raft',
       `its storage is ${seal.storage_type ?? 'unknown'}, and only members of a raft cluster can be joined`,
@@ -178,16 +209,6 @@ export function obstacleTo(
       seal.type === 'shamir' && wanted.type !== 'shamir',
       `it is sealed by Shamir, and the machines by ${wanted.type}: members of one cluster have the same seal`,
       'Deploy the machines with Seal.shamir(). After the takeover, a deploy can migrate it to any other seal.',
-    ],
-    [
-      sick.length > 0,
-      `its members ${sick.join(', ')} are not all healthy voters`,
-      'Repair it first: `vault operator raft autopilot state` shows what is wrong.',
-    ],
-    [
-      ours.length > 0,
-      `it has ${ours.join(' and ')}, which Quorate creates in its own clusters`,
-      'If no Quorate manages it any more, disable these mounts.',
     ],
     [
       missingPlugins.length > 0,

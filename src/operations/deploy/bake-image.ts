@@ -60,13 +60,14 @@ export async function bakeImage(declared: DeclaredImage, ctx: BakeContext): Prom
     images: environmentPaths(ctx.projectDir, '').images,
     inputs,
     store: environment === null ? undefined : bucketOf(locationsOf(ctx.projectDir).stores[environment]),
-    acquire: () => acquire(declared, architectureOf(inputs), ctx),
+    acquire: () => acquireBinaries(declared, architectureOf(inputs), ctx),
     progress: (line) => ctx.progress(`image: ${line}`),
   });
 }
 
-async function acquire(
-  { form, engine, plugins }: DeclaredImage,
+/** Downloads or finds the engine and the plugins of an image, and verifies them. */
+export async function acquireBinaries(
+  { form, engine, plugins }: Pick<DeclaredImage, 'form' | 'engine' | 'plugins'>,
   architecture: Architecture,
   ctx: BakeContext,
 ): Promise<AcquiredEngine> {

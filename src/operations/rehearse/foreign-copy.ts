@@ -6,6 +6,7 @@ import {
   type Program,
   reasonForReport,
   Sandbox,
+  type SandboxSettings,
   type Scope,
   SERVING_MS,
   SPACE_FACTOR,
@@ -34,6 +35,10 @@ export interface OpenRequest {
   readonly signal: AbortSignal;
 }
 
+type CopyRequest = Omit<OpenRequest, 'settings'> & {
+  readonly settings: SandboxSettings & Pick<ServerSettings, 'endpoints'>;
+};
+
 /** A snapshot of a cluster that Quorate does not manage, in the sandbox. The caller closes it, and then the sandbox. */
 export class ForeignCopy {
   /** What had to be left out to open it. */
@@ -46,7 +51,7 @@ export class ForeignCopy {
   #tokenEnds = Number.POSITIVE_INFINITY;
 
   private constructor(
-    private readonly request: OpenRequest,
+    private readonly request: CopyRequest,
     readonly snapshot: ForeignSnapshot,
     readonly sandbox: Sandbox,
     readonly fence: RehearsalReport['fence'],
@@ -61,7 +66,7 @@ export class ForeignCopy {
   static async in(
     isolation: Isolation,
     snapshot: ForeignSnapshot,
-    request: OpenRequest,
+    request: CopyRequest,
     addresses: readonly string[] = [],
   ) {
     await isolation.assertFree(SPACE_FACTOR * snapshot.bytes);

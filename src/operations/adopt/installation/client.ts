@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import { streamOver } from '../../../channel/index.js';
 import { HostShell } from '../../../drivers/index.js';
 import { EngineClient } from '../../../engine/index.js';
@@ -13,6 +14,12 @@ cat <&0 >&3 &
 wait -n
 kill $(jobs -p) 2>/dev/null`;
 
+/** A TCP connection that the server opens, and that no node redirects. */
+export function connectFrom(shell: HostShell, host: string, port: number): Promise<Duplex> {
+  const words = [RELAY, host, `${port}`, TUNNEL_GREETING].map(quotedWord).join(' ');
+  return streamOver(shell.spawn(`exec setpriv --regid ${UNREDIRECTED_GID} --clear-groups bash -c ${words}`));
+}
+
 /**
  * A client of the existing process on a server, through SSH. It reaches that process also while a node redirects its
  * port. The caller closes it.
@@ -24,9 +31,7 @@ export function installationClient(
   { host, port, tls }: InstalledApi,
   token?: string,
 ): EngineClient {
-  const words = [RELAY, host, `${port}`, TUNNEL_GREETING].map(quotedWord).join(' ');
-  const relay = (shell: HostShell) =>
-    streamOver(shell.spawn(`exec setpriv --regid ${UNREDIRECTED_GID} --clear-groups bash -c ${words}`));
+  const relay = (shell: HostShell) => connectFrom(shell, host, port);
   return new EngineClient({
     address: tls ? `https://${tls.servername}:${port}` : `http://${server.host.address}:${port}`,
     allowHttp: true,

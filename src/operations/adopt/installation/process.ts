@@ -5,6 +5,7 @@ import { quotedWord } from '../../../lib/index.js';
 
 /** A running engine, as the kernel describes it. Its environment may hold secrets. */
 export interface EngineProcess {
+  readonly pid: number;
   readonly binary: string;
   readonly cwd: string;
   /** Without their dashes. */
@@ -37,6 +38,7 @@ export async function readProcess(shell: HostShell, pid: number): Promise<Engine
     .split('\n')
     .map((line) => decoded(line).toString().split('\0').filter(Boolean));
   return {
+    pid,
     binary: withoutDeleted(binary),
     cwd,
     flags: flagsIn(args),

@@ -8,7 +8,8 @@ import { namesIn, privateRootOf, readChain } from './certificates.js';
 import { installationClient } from './client.js';
 import type { Installation, InstalledApi } from './installation.js';
 import { configPathsOf, type EngineProcess, readFiles, readProcess, variableOf } from './process.js';
-import { engineObstacle, processObstacle, settingsObstacle } from './refusals.js';
+import { engineObstacle, processObstacle, sealObstacle, settingsObstacle } from './refusals.js';
+import { type InstalledSeal, readSeal } from './seal.js';
 import { isLoopback, isTrue, Settings } from './settings.js';
 
 /** An installation, and what it was read from. That holds secrets: never store or print it. */
@@ -16,6 +17,7 @@ export interface Discovery {
   readonly installation: Installation;
   readonly settings: Settings;
   readonly process: EngineProcess;
+  readonly seal: InstalledSeal;
 }
 
 /** What {@link discover} finds, without the secrets. */
@@ -55,7 +57,9 @@ export async function discover(shell: HostShell): Promise<Discovery | null> {
     apiAddr: /^https?:[^{]+$/.test(apiAddr) && URL.canParse(apiAddr) ? new URL(apiAddr).origin : null,
     auditFiles: [...new Set(process.appended)].filter((file) => !isLog(file)),
   };
-  return { installation, settings, process };
+  const seal = await readSeal(shell, installation.seal, settings, process);
+  assertNo(shell, sealObstacle(installation.seal, seal, settings));
+  return { installation, settings, process, seal };
 }
 
 function refusal({ host }: HostShell, [what, fix]: Obstacle): QuorateError {

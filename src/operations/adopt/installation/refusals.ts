@@ -1,9 +1,11 @@
 // Installations that cannot be taken over while they serve, each with the route that works.
 import type { ForeignEngine } from '../../../drivers/index.js';
-import type { SealStatus } from '../../../engine/index.js';
-import { sealNamed } from '../../../schema/index.js';
+import { releaseName, type SealStatus } from '../../../engine/index.js';
+import { QuorateError, sealConfiguration, sealNamed, sealSecretId } from '../../../schema/index.js';
 import { firstObstacle, type Obstacle } from '../compatibility.js';
 import { toShamir } from '../keys.js';
+import type { Installation } from './installation.js';
+import type { InstalledSeal } from './seal.js';
 import { isTrue, type Settings } from './settings.js';
 
 const AGAIN = 'Then run this command again.';
@@ -71,10 +73,46 @@ export function engineObstacle(
   return firstObstacle([
     [
       enterprise === true || /\+(ent|prem|pro)/.test(version),
-      'it is Vault Enterprise, and joining running Enterprise clusters is untested',
-      'Deploy a stack on other servers, and import a snapshot there: `quorate adopt ENV --snapshot FILE` (docs/guides/adopt.md).',
+      'it is Vault Enterprise, which Quorate does not run, and whose data a Community node may be unable to read',
+      '`quorate rehearse --snapshot FILE` shows whether the Community edition opens a copy. If so, import it on other servers with `quorate adopt ENV --snapshot FILE` (docs/guides/adopt.md). Otherwise copy the secrets to a new cluster through the API.',
     ],
     [migration, 'it is in a seal migration', `Finish that migration. ${AGAIN}`],
     [sealNamed(type) === undefined, `it is sealed by ${type}, which a stack cannot name`, `${toShamir(type)} ${AGAIN}`],
   ]);
+}
+
+export function sealObstacle(type: string, { options }: InstalledSeal, settings: Settings): Obstacle | null {
+  const missing = sealConfiguration.safeParse({ type, ...options }).error?.issues.map(({ path }) => path.join('.'));
+  const has = (name: string) => settings.get(`seal.${type}.${name}`) !== undefined;
+  return firstObstacle([
+    [
+      missing !== undefined,
+      `its seal ${type} does not specify ${missing?.join(', ')}, which a stack needs`,
+      `Write that into its seal stanza; no restart is needed. ${AGAIN}`,
+    ],
+    [
+      type === 'transit' && (!/^https:\/\/[^/@\s?#]+\/?$/.test(options['address'] ?? '') || has('tls_client_cert')),
+      'its transit seal uses plain HTTP, a URL with a path or login, or a client certificate, which a stack cannot name',
+      `${toShamir(type)} ${AGAIN}`,
+    ],
+    [
+      type === 'static' && !sealSecretId.safeParse(options['key_id']).success,
+      'the id of its static key has other characters than letters, digits, . _ and -',
+      `Rotate the key to one with such an id. ${AGAIN}`,
+    ],
+  ]);
+}
+
+/** @throws QuorateError `QRT-ADOPT` unless one stack can match them all */
+export function assertAlike(all: readonly { readonly address: string; readonly installation: Installation }[]): void {
+  const traits = all.map(
+    ({ installation: { engine, seal, api } }) =>
+      `${releaseName(engine)} with the seal ${seal} on port ${api.port}${api.tls ? '' : ' without TLS'}`,
+  );
+  if (new Set(traits).size <= 1) return;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `the servers differ: ${all.map(({ address }, at) => `${address} runs ${traits[at]}`).join('; ')}`,
+    `Finish that upgrade or change, or list only the servers of one cluster. ${AGAIN} Nothing was changed.`,
+  );
 }

@@ -1,0 +1,105 @@
+import * as z from 'zod';
+import {
+  architecture,
+  cataloguePlugin,
+  clientListener,
+  clientTls,
+  declaredPlugin,
+  engineOptions,
+  engineRelease,
+  host,
+  imageForm,
+  ipOf,
+  QuorateError,
+  sealConfiguration,
+  USUAL_ARCHITECTURE,
+} from '../../../schema/index.js';
+
+/** A synthesized stack omits what is null. */
+const orNull = <Schema extends z.ZodObject>(schema: Schema) =>
+  z.preprocess(
+    (given: object) => ({ ...Object.fromEntries(Object.keys(schema.shape).map((name) => [name, null])), ...given }),
+    schema,
+  );
+
+const server = z
+  .object({
+    address: z.string(),
+    node_addresses: z.array(z.string()),
+    login: z.looseObject({}).optional(),
+    listener: clientListener.optional(),
+  })
+  .transform(({ address, login, node_addresses: addresses, listener }) => ({
+    host: orNull(host).parse({ ...login, address }),
+    ip: ipOf(addresses[0] ?? ''),
+    addresses,
+    listener,
+  }));
+
+const seed = z.object({
+  services: z.object({ port: z.number(), audit_files: z.array(z.string()).default([]) }),
+  access: z.record(z.string(), z.array(z.string())),
+});
+
+const cluster = z.object({
+  environment: z.string(),
+  engine: engineRelease,
+  seal: z.preprocess(
+    ({ type, options }: { type: string; options?: object }) => ({ type, ...options }),
+    sealConfiguration,
+  ),
+  engine_options: engineOptions.default({}),
+  image_plugins: z.array(orNull(cataloguePlugin)).default([]),
+  client_tls: orNull(clientTls).optional(),
+  proxy: z.unknown().optional(),
+});
+
+const image = z.object({
+  form: imageForm,
+  engine: orNull(
+    engineRelease.extend({
+      policy: z.enum(['lab', 'vendor', 'file']),
+      file: z.string().nullable(),
+      sha256: z.string().nullable(),
+    }),
+  ),
+  architecture: architecture.default(USUAL_ARCHITECTURE),
+  plugins: z.array(orNull(declaredPlugin)).default([]),
+});
+
+const synthesized = z
+  .object({
+    locals: z.object({ quorate_hosts: z.array(server) }),
+    resource: z.object({
+      quorate_cluster: z.object({ cluster }),
+      quorate_image: z.object({ image }),
+      quorate_hosted_machine: z.object({
+        machines: z.object({ seed: z.preprocess((text: string) => JSON.parse(text), seed) }),
+      }),
+    }),
+  })
+  .transform(({ locals, resource }) => {
+    const { services, access } = resource.quorate_hosted_machine.machines.seed;
+    return {
+      ...resource.quorate_cluster.cluster,
+      ...resource.quorate_image,
+      ...services,
+      servers: locals.quorate_hosts,
+      /** All networks that may connect to the clients' port. */
+      admitted: Object.values(access).flat(),
+    };
+  });
+
+/** What a takeover needs to know of a stack before anything is deployed. */
+export type PlannedStack = z.infer<typeof synthesized>;
+
+/** @throws QuorateError `QRT-ADOPT` unless its nodes run on the servers' own addresses */
+export function plannedStack(configuration: unknown): PlannedStack {
+  const { data, error } = synthesized.safeParse(configuration);
+  if (data) return data;
+  throw new QuorateError(
+    'QRT-ADOPT',
+    `the stack cannot take over an installation in place: ${error.issues.map(({ path }) => path.join('.')).join(', ')} is missing or invalid`,
+    'It needs Platform.hosts without nodeAddresses, as `quorate init --hosts` writes it. Nothing was changed.',
+  );
+}
