@@ -1,8 +1,10 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { isWithin, PRIVATE_NETWORKS, QuorateError, serverName } from '../../schema/index.js';
+import { type Match, matchOf } from './matching-stack.js';
 import { indented, type ProdParts } from './prod-stack.js';
 import type { Server } from './servers.js';
+import { propertiesOf, sourceOf } from './source.js';
 
 const LOOPBACK = ['127.0.0.0/8'];
 const ARCHITECTURES = new Map([
@@ -20,32 +22,47 @@ const systemResolver: Resolver = (name) =>
   );
 
 /**
- * The production stack for these servers.
+ * The production stack for these servers. It matches the Vault or OpenBao that they run, if any.
  *
- * @throws QuorateError `QRT-HOST-LIST` when they cannot form a cluster
+ * @throws QuorateError `QRT-HOST-LIST` when they cannot form a cluster; also that of {@link matchOf}
  */
-export async function hostsStack(servers: readonly Server[], resolve: Resolver = systemResolver): Promise<ProdParts> {
+export async function hostsStack(
+  servers: readonly Server[],
+  resolve: Resolver = systemResolver,
+): Promise<ProdParts & { readonly match: Match | undefined }> {
   assertDistinct(servers);
   const architecture = architectureOf(servers);
   const names = (await Promise.all(servers.map((server) => namesOf(server, resolve)))).flat();
+  const match = matchOf(await Promise.all(servers.map((server) => listed(server, resolve))));
+  const ofNewCluster = [
+    '// Further DNS names and IPv4 addresses at which clients reach the nodes; the certificates carry them.',
+    names.length > 0 ? `names: ${sourceOf(names)},` : "// names: ['vault.example.com'],",
+  ];
   const options = [
     ...(architecture === 'arm64' ? ["architecture: 'arm64',"] : []),
-    ...accessOf(servers),
-    '// Clients use port 8200 of any server. For a load balancer or one DNS name, import Entry and add:',
-    "// entry: Entry.at('vault.example.com'),",
+    ...(match?.platform ?? [
+      ...accessOf(servers),
+      '// Clients use port 8200 of any server. For a load balancer or one DNS name, import Entry and add:',
+      "// entry: Entry.at('vault.example.com'),",
+    ]),
   ];
   return {
-    summary: ['Production on existing servers, with one node on each.', 'Deploy it with `npx quorate deploy prod`.'],
+    summary: [
+      'Production on existing servers, with one node on each.',
+      match
+        ? 'Take over the running cluster with `npx quorate adopt prod --in-place`.'
+        : 'Deploy it with `npx quorate deploy prod`.',
+    ],
+    match,
     constants: `/** The servers, as \`ssh\` reaches them. A deploy accepts no other host key than \`hostKey\`. */
 const SERVERS = [
-${indented(servers.map(entryOf).join('\n'), 2)}
+${indented(servers.map((server, at) => entryOf(server, match?.hosts[at])).join('\n'), 2)}
 ];`,
     properties: `platform: Platform.hosts(SERVERS, {
 ${indented(options.join('\n'), 2)}
 }),
-// Further DNS names and IPv4 addresses at which clients reach the nodes; the certificates carry them.
-${names.length > 0 ? `names: ${listOf(names)},` : "// names: ['vault.example.com'],"}`,
-    peerSeal: true,
+${(match?.cluster ?? ofNewCluster).join('\n')}`,
+    peerSeal: !match,
     nodes: servers.length,
   };
 }
@@ -64,15 +81,23 @@ function ownAddressOf({ host, assigned, connection, source }: Server): string {
   );
 }
 
-function entryOf(server: Server): string {
+async function listed(server: Server, resolve: Resolver) {
+  const { host, found } = server;
+  const url = found?.installation.apiAddr;
+  const advertised = url ? await resolve(new URL(url).hostname) : undefined;
+  return { address: host.address, own: ownAddressOf(server), found, advertised };
+}
+
+function entryOf(server: Server, more: object = {}): string {
   const { address, user, port, host_key: hostKey } = server.host;
   const own = ownAddressOf(server);
   const lines = [
-    `address: ${literal(address)},`,
-    ...(own === address ? [] : [`privateAddress: ${literal(own)}, // where the other servers reach it`]),
-    ...(user === null ? [] : [`user: ${literal(user)},`]),
+    `address: ${sourceOf(address)},`,
+    ...(own === address ? [] : [`privateAddress: ${sourceOf(own)}, // where the other servers reach it`]),
+    ...(user === null ? [] : [`user: ${sourceOf(user)},`]),
     ...(port === null ? [] : [`port: ${port},`]),
-    `hostKey: ${literal(hostKey)},`,
+    `hostKey: ${sourceOf(hostKey)},`,
+    ...propertiesOf(more),
   ];
   return `{\n${indented(lines.join('\n'), 2)}\n},`;
 }
@@ -89,7 +114,7 @@ function accessOf(servers: readonly Server[]): readonly string[] {
   const isPublic = (address: string) => isUsable(address) && !isWithin(address, PRIVATE_NETWORKS);
   const operators = [...new Set(servers.map(({ connection }) => connection.client))].filter(isPublic);
   if (operators.length === 0 && !servers.map(ownAddressOf).some(isPublic)) return [];
-  const networks = listOf([...PRIVATE_NETWORKS, ...operators.map((address) => `${address}/32`)]);
+  const networks = sourceOf([...PRIVATE_NETWORKS, ...operators.map((address) => `${address}/32`)]);
   return [
     operators.length > 0
       ? '// Who may connect: the private networks, and the address from which your SSH login came.'
@@ -125,12 +150,4 @@ function architectureOf(servers: readonly Server[]): string {
     `the servers must all be x86_64 or all be aarch64: ${servers.map(({ host, processor }) => `${host.address} is ${processor}`).join(', ')}`,
     'List servers of one of these architectures.',
   );
-}
-
-function literal(text: string): string {
-  return `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
-}
-
-function listOf(texts: readonly string[]): string {
-  return `[${texts.map(literal).join(', ')}]`;
 }

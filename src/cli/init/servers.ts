@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { loginName } from '../../channel/index.js';
 import { HostShell } from '../../drivers/index.js';
 import type { CommandIO } from '../../lib/index.js';
+import { type Discovery, discover } from '../../operations/adopt/installation/read.js';
 import { type Host, hasCode, QuorateError, sshHostKey } from '../../schema/index.js';
 
 /** What a server reported. */
@@ -18,6 +19,8 @@ export interface Server {
   readonly source: string | undefined;
   /** Both ends of the SSH connection, as the server sees them. */
   readonly connection: { readonly client: string; readonly server: string };
+  /** The Vault or OpenBao that runs on it. */
+  readonly found: Discovery | null;
 }
 
 /**
@@ -44,7 +47,7 @@ const KEY_TYPES = ['ssh-ed25519', 'ecdsa-', 'ssh-rsa'];
  * Logs in to every server: in turn on a terminal, where `ssh` may prompt.
  *
  * @param accept whether a host key that `ssh` does not know is accepted without a question
- * @throws QuorateError of {@link HostShell}
+ * @throws QuorateError of {@link HostShell} and {@link discover}
  */
 export async function inspectServers(io: CommandIO, hosts: readonly Host[], accept: boolean): Promise<Server[]> {
   if (!io.interactive) return await Promise.all(hosts.map((host) => inspect(io, host, accept)));
@@ -71,10 +74,10 @@ async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept
   if (key === undefined) throw noHostKey(host);
   const pinned = { ...host, host_key: key };
   // As a deploy will log in: the stack must not pin a key that the server does not show.
-  await HostShell.on(pinned, way, async () => undefined);
+  const found = await HostShell.on(pinned, way, discover);
   note(`${host.address}: pinned the host key ${fingerprintOf(key)}`);
   const [[processor = ''], [bootId = ''], [source]] = [values('processor'), values('boot'), values('source')];
-  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection };
+  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection, found };
 }
 
 /** As `ssh-keygen -l` prints it. */

@@ -6,7 +6,7 @@ import { askForHolders, knownHolders } from './holders.js';
 import { parseHosts } from './host-list.js';
 import { hostsStack } from './hosts-stack.js';
 import { type Production, TEMPLATES } from './platform-stacks.js';
-import { HOLDERS } from './prod-stack.js';
+import { HOLDERS, prodStack } from './prod-stack.js';
 import { inspectServers } from './servers.js';
 
 /** The options of `init` that choose a production stack. */
@@ -56,12 +56,21 @@ export async function targetOf(io: CommandIO, options: TargetOptions, run: strin
 async function onServers(io: CommandIO, list: string, yes: boolean, run: string): Promise<Target> {
   const hosts = parseHosts(list);
   const known = knownHolders(io, yes);
-  const parts = await hostsStack(await inspectServers(io, hosts, yes));
+  const { match, ...parts } = await hostsStack(await inspectServers(io, hosts, yes));
   const { onlyOperator, files, threshold } = known ?? (await askForHolders(io));
+  const steps = match ? [...match.todo, `${run} quorate adopt prod --in-place`] : [`${run} quorate deploy prod`];
   return {
     parts: { ...parts, threshold },
-    files,
+    files: {
+      ...files,
+      ...match?.files,
+      ...(match && {
+        'stacks/prod.ts': prodStack('', { ...parts, threshold })
+          .replace("Engine.openbao('')", () => match.engine)
+          .replace('{ Custody,', '{ Certificate, Seal, Custody,'),
+      }),
+    },
     generatesKey: onlyOperator,
-    next: `\nNext:\n  ${run} quorate deploy prod`,
+    next: [...(match?.report ?? []), '\nNext:', ...steps.map((step) => `  ${step}`)].join('\n'),
   };
 }

@@ -98,7 +98,8 @@ Host *
 
   async healthy(servers: readonly Server[], engine: string): Promise<void> {
     const nodes = servers.map(({ address }) => ({ host: address, version: engine.split('@')[1], voter: true }));
-    const expected = { problems: [], healthy: true, voters: 3, failure_tolerance: 1, nodes };
+    const voters = servers.length;
+    const expected = { problems: [], healthy: true, voters, failure_tolerance: (voters - 1) / 2, nodes };
     const timeout = this.kind === 'qemu' ? 600_000 : 120_000;
     await expect.poll(() => this.lab.status(), { timeout, interval: 1_000 }).toMatchObject(expected);
   }

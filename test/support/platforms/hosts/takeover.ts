@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { acquireEngine } from '../../../../src/engine/index.js';
 import { Lab, type RunOptions } from '../../labs/lab.js';
 import { ExistingCluster, type ExistingOptions } from './existing-cluster.js';
 import { BehindJumpHost, startServers } from './jump-host.js';
@@ -12,32 +13,52 @@ path "sys/storage/raft/snapshot" { capabilities = ["read"] }`;
 
 const show = (line: string) => void process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
 
-/** Three servers with an ordinary installation, its clients, and an operator who reaches the servers only with SSH. */
+/** Servers with an ordinary installation, its clients, and an operator who reaches the servers only with SSH. */
 export class Takeover extends BehindJumpHost {
   servers!: [Server, Server, Server];
   old!: ExistingCluster;
   /** Works only from the address of the test's process. */
   boundToken = '';
 
-  /** The project is still empty. @param installed on how many of the servers. @default 3 */
-  static async start(options: ExistingOptions = {}, installed = 3): Promise<Takeover> {
-    const { servers, ...network } = await startServers('nspawn', ['one', 'two', 'three']);
+  /**
+   * The project is still empty.
+   *
+   * @param options a function can prepare the servers first
+   * @param installed on how many of the `count` servers
+   */
+  static async start(
+    options: ExistingOptions | ((site: Takeover) => Promise<ExistingOptions>) = {},
+    installed = 3,
+    count = 3,
+  ): Promise<Takeover> {
+    const { servers, ...network } = await startServers(
+      'nspawn',
+      ['one', 'two', 'three', 'four', 'five'].slice(0, count),
+    );
     const site = new Takeover(network, Lab.installed('prod'));
     site.servers = servers as Takeover['servers'];
     await Promise.all(servers.map((server) => site.adopt(server)));
-    site.old = await ExistingCluster.install(site.rig, servers.slice(0, installed), options);
+    const given = typeof options === 'function' ? await options(site) : options;
+    site.old = await ExistingCluster.install(site.rig, servers.slice(0, installed), given);
     const root = site.old.client(site.servers[0]);
     await root.mounts.enable('app', { type: 'kv' });
     await root.policies.put('app', POLICY);
     await root.write('auth/token/roles/app', { allowed_policies: ['app'], token_bound_cidrs: [site.rig.operator] });
-    site.boundToken = (await root.write('auth/token/create/app', {})).auth?.client_token ?? '';
+    site.boundToken = String((await root.write('auth/token/create/app', {})).auth?.['client_token']);
     await root.close();
     return site;
   }
 
-  async init(): Promise<void> {
+  /** Tests have no Vault from its vendor, so the stack gets the servers' binary as a file. Returns the output. */
+  async init(): Promise<string> {
     const hosts = this.servers.map(({ address }) => address).join(',');
-    await this.succeeds(`init --hosts ${hosts} --yes --no-install`);
+    const printed = await this.succeeds(`init --hosts ${hosts} --yes --no-install`);
+    const { engine } = this.old;
+    if (engine.name === 'vault') {
+      const { path, sha256 } = await acquireEngine(engine, { policy: 'lab' });
+      this.edit(`Engine.vault('${engine.version}'`, `Engine.file(${JSON.stringify({ ...engine, path, sha256 })}`);
+    }
+    return printed;
   }
 
   /** The root token, and three shares on standard input. */

@@ -19,6 +19,7 @@ function server(entry: string, own: string, more: Partial<Server> = {}): Server 
     assigned: ['127.0.0.1', own],
     source: own,
     connection: { client: '10.0.0.99', server: own },
+    found: null,
     ...more,
   };
 }
