@@ -16,8 +16,8 @@ import {
 import { type CommandIO, cacheDirectory, interruptible, processIO } from '../lib/index.js';
 import { bakeImage } from '../operations/deploy/bake-image.js';
 import { type DeclaredImage, imageAccount } from '../platforms/index.js';
-import { declaredPlugin, paintFor, QuorateError, reasonOf } from '../schema/index.js';
-import { configSchema, optional, quorateImage, required } from '../schema/resources/index.js';
+import { paintFor, QuorateError, reasonOf } from '../schema/index.js';
+import { configSchema, quorateImage } from '../schema/resources/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
 import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
@@ -151,19 +151,11 @@ function contents({ state }: StoredImage): string[] {
   return [form, `${engine.name}@${engine.version}`, state.condition];
 }
 
-const { shape } = quorateImage.attributes.engine.type;
-const engine = z.object({ ...shape, file: shape.file.default(null), sha256: shape.sha256.default(null) });
-const { type, version, command } = declaredPlugin.shape;
-const plugin = declaredPlugin.extend({
-  type: type.default(null),
-  version: version.default(null),
-  command: command.default(null),
-});
 /** The part of a synthesized stack that declares its image. */
 const synthesised = z.object({
   resource: z.object({
     quorate_image: z.object({
-      image: configSchema({ ...quorateImage.attributes, engine: required(engine), plugins: optional(z.array(plugin)) }),
+      image: configSchema(quorateImage.attributes),
     }),
   }),
 });

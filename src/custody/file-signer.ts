@@ -16,6 +16,8 @@ const NAME = 'authorities';
 const storedAuthorities = z.object({
   server: z.tuple([storedAuthority], storedAuthority),
   client: z.tuple([storedAuthority], storedAuthority),
+  /** The server CAs of a lost store, without their keys. While `serving`, clients may trust no others. */
+  lost: z.object({ certificates: z.array(z.string()), serving: z.boolean() }).optional(),
 });
 type StoredAuthorities = z.infer<typeof storedAuthorities>;
 
@@ -51,21 +53,35 @@ export class FileSigner implements Signer {
     }));
   }
 
+  /** Creates CAs that succeed these, whose keys are lost. They certify no node before {@link signWithNewest}. */
+  async succeed(former: readonly string[]): Promise<void> {
+    await this.prepare();
+    const lost = { certificates: [...former], serving: true };
+    await this.keep({ lost, ...(await this.stored()) });
+  }
+
   async authorities(): Promise<Authorities> {
-    const { server, client } = await this.stored();
+    const { server, client, lost } = await this.stored();
     return {
-      server: server.map((one) => one.certificate),
+      server: [...server.map((one) => one.certificate), ...(lost?.certificates ?? [])],
       client: client.map((one) => one.certificate),
       anchors: server.flatMap(({ chain, anchor }) => (anchor === null ? [] : [chain, anchor])),
     };
   }
 
   signServer(csr: string, identity: EnrolledIdentity): Promise<SignedCertificate> {
-    return issueForNode(async () => opened((await this.stored()).server[0]), csr, identity, this.clock());
+    const authority = async () => {
+      const { server, lost } = await this.stored();
+      if (lost?.serving) throw caKeyLost(this.environment);
+      return await opened(server[0]);
+    };
+    return issueForNode(authority, csr, identity, this.clock());
   }
 
   async mayHaveIssuers(): Promise<boolean> {
-    return await mayHaveIssuers((await this.stored()).server[0]);
+    const { server, lost } = await this.stored();
+    // Until the rollover, nodes renew with the issuer that the lost CA has signed.
+    return !lost?.serving && (await mayHaveIssuers(server[0]));
   }
 
   signIssuer(csr: string, nodes: readonly EnrolledIdentity[]): Promise<SignedCertificate> {
@@ -83,8 +99,9 @@ export class FileSigner implements Signer {
   }
 
   async signWithNewest(): Promise<void> {
-    const { server, client } = await this.stored();
-    await this.keep({ server: newestFirst(server), client: newestFirst(client) });
+    const { server, client, lost } = await this.stored();
+    const trusted = lost && { lost: { ...lost, serving: false } };
+    await this.keep({ server: newestFirst(server), client: newestFirst(client), ...trusted });
   }
 
   async dropOldAuthorities(): Promise<void> {
@@ -117,6 +134,15 @@ export class FileSigner implements Signer {
     if (stored) return stored;
     throw noAuthority(this.working.location);
   }
+}
+
+/** The error for certifying a node between the rebuild of a store and the rollover that follows it. */
+export function caKeyLost(environment: string): QuorateError {
+  return new QuorateError(
+    'QRT-CA-KEY-LOST',
+    `the key of the CA that clients of ${environment} trust was lost with its store, so no node can get a certificate`,
+    `Give clients the CA file that \`quorate env ${environment}\` prints, then run \`quorate certs rollover ${environment}\`.`,
+  );
 }
 
 type Pair = [StoredAuthority, ...StoredAuthority[]];

@@ -1,4 +1,4 @@
-export { FileSigner } from './file-signer.js';
+export { caKeyLost, FileSigner } from './file-signer.js';
 export { findKey } from './find-key.js';
 export { roleOf } from './issue.js';
 export { KmsSigner } from './kms-signer.js';

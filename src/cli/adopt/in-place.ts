@@ -8,6 +8,7 @@ import { handBackJob } from '../../operations/adopt/in-place/hand-back.js';
 import { OldServer, THROUGH_SSH } from '../../operations/adopt/in-place/old-server.js';
 import { type ListedServer, planTakeover } from '../../operations/adopt/in-place/plan.js';
 import { joinOutsideJob } from '../../operations/adopt/join.js';
+import { nodesWithoutStore } from '../../operations/adopt/lost-store/rebuild.js';
 import { MixedCluster } from '../../operations/adopt/mixed-cluster.js';
 import { preflight } from '../../operations/adopt/preflight/preflight.js';
 import type { Preparation } from '../../operations/job/job.js';
@@ -20,6 +21,7 @@ import { deployAsStep } from '../deploy.js';
 import { serversIn } from '../host-logins.js';
 import type { ShareInput } from '../unseal/read-share.js';
 import { afterLeaving, afterTakeover } from './last-lines.js';
+import { rebuildStore } from './lost-store.js';
 import { rootToken, sharesOnce } from './secrets.js';
 
 /** Options of `adopt --in-place`, and of `--leave` after it. */
@@ -74,6 +76,14 @@ export async function adoptInPlace(
     findProjectDir(io.cwd),
   );
   const shares = sharesOnce(io, input, name, options.holders ? async () => stack.first : undefined);
+  const orphans = await nodesWithoutStore(
+    environment,
+    stack.servers.map(({ host }) => host),
+  );
+  if (orphans.length > 0) {
+    const run = { io, input, name, options, environment, shares };
+    return await rebuildStore({ ...run, showPlan: (...plan) => showPlan(run, ...plan) }, stack.configuration, orphans);
+  }
   const { joining, inPlace } = await new OpStateStore(environment.store).read();
   const isOurs = joining === null && (await hasCluster(environment));
   if (joining === null && !isOurs) {
@@ -114,7 +124,11 @@ async function begin(run: Run, { configuration, servers }: Stack): Promise<void>
   await takeOver(run, record, { isOurs: false, isApproved: true });
 }
 
-function showPlan({ io, name, options }: Run, steps: readonly ForeseenStep[], notes: readonly string[] = []): void {
+function showPlan(
+  { io, name, options }: Omit<Run, 'token'>,
+  steps: readonly ForeseenStep[],
+  notes: readonly string[] = [],
+): void {
   const json = JSON.stringify({ environment: name, kind: 'adopt', steps, notes }, null, 2);
   const text = [renderSteps(steps), ...notes.map((note) => `- ${note}`)].join('\n');
   if (options.plan) io.print(options.json ? json : text);

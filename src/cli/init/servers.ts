@@ -4,6 +4,7 @@ import { loginName } from '../../channel/index.js';
 import { HostShell } from '../../drivers/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { type Discovery, discover } from '../../operations/adopt/installation/read.js';
+import { type FoundNode, findNodes } from '../../operations/adopt/lost-store/nodes.js';
 import { type Host, hasCode, QuorateError, sshHostKey } from '../../schema/index.js';
 
 /** What a server reported. */
@@ -21,6 +22,8 @@ export interface Server {
   readonly connection: { readonly client: string; readonly server: string };
   /** The Vault or OpenBao that runs on it. */
   readonly found: Discovery | null;
+  /** The nodes of `prod` that it has already. @default none */
+  readonly nodes?: readonly FoundNode[];
 }
 
 /**
@@ -75,9 +78,10 @@ async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept
   const pinned = { ...host, host_key: key };
   // As a deploy will log in: the stack must not pin a key that the server does not show.
   const found = await HostShell.on(pinned, way, discover);
+  const nodes = await HostShell.on(pinned, way, (shell) => findNodes(shell, 'prod'));
   note(`${host.address}: pinned the host key ${fingerprintOf(key)}`);
   const [[processor = ''], [bootId = ''], [source]] = [values('processor'), values('boot'), values('source')];
-  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection, found };
+  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection, found, nodes };
 }
 
 /** As `ssh-keygen -l` prints it. */

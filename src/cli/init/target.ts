@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandIO } from '../../lib/index.js';
+import { newestConfigured } from '../../operations/adopt/lost-store/nodes.js';
 import { QuorateError } from '../../schema/index.js';
 import { askForHolders, knownHolders } from './holders.js';
 import { parseHosts } from './host-list.js';
@@ -8,6 +9,7 @@ import { hostsStack } from './hosts-stack.js';
 import { type Production, TEMPLATES } from './platform-stacks.js';
 import { HOLDERS, prodStack } from './prod-stack.js';
 import { inspectServers } from './servers.js';
+import { sourceOf } from './source.js';
 
 /** The options of `init` that choose a production stack. */
 export interface TargetOptions {
@@ -56,11 +58,15 @@ export async function targetOf(io: CommandIO, options: TargetOptions, run: strin
 async function onServers(io: CommandIO, list: string, yes: boolean, run: string): Promise<Target> {
   const hosts = parseHosts(list);
   const known = knownHolders(io, yes);
-  const { match, ...parts } = await hostsStack(await inspectServers(io, hosts, yes));
+  const servers = await inspectServers(io, hosts, yes);
+  const { match, ...parts } = await hostsStack(servers);
+  const own = newestConfigured(servers.flatMap(({ nodes = [] }) => nodes))?.configuration.engine;
+  if (own) io.note('These servers run prod already. If its project and store still exist, use those instead.');
   const { onlyOperator, files, threshold } = known ?? (await askForHolders(io));
-  const steps = match ? [...match.todo, `${run} quorate adopt prod --in-place`] : [`${run} quorate deploy prod`];
+  const steps =
+    match || own ? [...(match?.todo ?? []), `${run} quorate adopt prod --in-place`] : [`${run} quorate deploy prod`];
   return {
-    parts: { ...parts, threshold },
+    parts: { ...parts, threshold, ...(own && !match && { engine: `Engine.${own.name}(${sourceOf(own.version)})` }) },
     files: {
       ...files,
       ...match?.files,

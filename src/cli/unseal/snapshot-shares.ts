@@ -17,7 +17,15 @@ export async function readSnapshotShares(input: ShareInput, { threshold, peers }
     input.ask('Now the recovery shares, from the files share-*.pgp.\n');
     return { master, shares: await readShares(input, threshold) };
   }
-  const given = await pipedShares(input);
+  return await sortShares(await pipedShares(input), threshold, peers);
+}
+
+/** Tells seal shares from recovery shares. @throws QuorateError `QRT-WRONG-SHARE` when there are too few of either */
+export async function sortShares(
+  given: readonly string[],
+  threshold: number,
+  { fingerprint, isInStore }: NonNullable<WantedShares['peers']>,
+): Promise<GivenShares> {
   const { key: master, others } = await findKeyInShares(given, fingerprint);
   if (!master && !isInStore) throw noKey(given.length, fingerprint);
   if (others.length >= threshold) return { master, shares: others.slice(0, threshold) };
@@ -47,7 +55,7 @@ export async function typedSealShares(input: ShareInput, fingerprint: string) {
 function noKey(count: number, fingerprint: string): QuorateError {
   return new QuorateError(
     'QRT-WRONG-SHARE',
-    `the snapshot is sealed with key ${fingerprint} of the peer seal, and the shares given (${count}) do not reconstruct it: too few of them are seal shares of this cluster from the same export`,
+    `the data is sealed with key ${fingerprint} of the peer seal, and the shares given (${count}) do not reconstruct it: too few of them are seal shares of this cluster from the same export`,
     'Give a threshold of the shares from the files `seal-share-*.pgp` and of those from `share-*.pgp`, one per line. Shares from before and after a change of holders cannot be mixed. Nothing was changed.',
   );
 }

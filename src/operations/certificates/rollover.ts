@@ -2,7 +2,9 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Convergence, JobContext } from '../../cluster/index.js';
 import { converge, correctSettings, leaderAddress, membersOf } from '../../cluster/index.js';
+import { caKeyLost } from '../../custody/index.js';
 import { waitUntil } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { certify, type RenewedCertificate } from './renew.js';
@@ -33,6 +35,7 @@ export interface RolloverTurn {
 export function rolloverJob(tools: RolloverTools): Preparation<RolloverTurn> {
   return async (context): Promise<Job<RolloverTurn>> => {
     const record = await readRollover(context.access.store);
+    if (isRebuilding(record)) throw halfRebuilt(context.spec.environment);
     const turn: Turn = { tools, nodes: [] };
     const isSecond = record !== undefined && record.state !== 'trusting';
     const steps = isSecond ? second(turn, record, context) : first(turn, context);
@@ -194,7 +197,12 @@ const KEY = 'cluster/rollover';
  * Progress of a rollover: the new CAs are being made known to the nodes (`trusting`), are known to all
  * (`trusted`), sign new certificates for the nodes (`reissuing`), or the old ones are being forgotten (`dropping`).
  */
-const rollover = z.object({ state: z.enum(['trusting', 'trusted', 'reissuing', 'dropping']), since: z.string() });
+const rollover = z.object({
+  state: z.enum(['trusting', 'trusted', 'reissuing', 'dropping']),
+  since: z.string(),
+  /** Set by the rebuild of a lost store, which takes the place of the first run. */
+  keys_lost: z.literal(true).optional(),
+});
 export type Rollover = z.infer<typeof rollover>;
 
 /** Undefined while none is in progress. */
@@ -202,9 +210,29 @@ export async function readRollover(store: EnvironmentStore): Promise<Rollover | 
   return await readDocument(store, KEY, rollover);
 }
 
-async function noteRollover(store: EnvironmentStore, state: Rollover['state']): Promise<void> {
+/** Whether the rebuild of a lost store has begun and not ended. */
+export function isRebuilding(record: Rollover | undefined): boolean {
+  return record?.keys_lost === true && record.state === 'trusting';
+}
+
+/** For the plan of a new machine. @throws QuorateError `QRT-CA-KEY-LOST`, or `QRT-ADOPT` during a rebuild */
+export async function assertMayCertify(store: EnvironmentStore, environment: string): Promise<void> {
+  const record = await readRollover(store);
+  if (record?.keys_lost) throw isRebuilding(record) ? halfRebuilt(environment) : caKeyLost(environment);
+}
+
+function halfRebuilt(environment: string): QuorateError {
+  const fix = `Continue with \`quorate adopt ${environment} --in-place\`.`;
+  return new QuorateError('QRT-ADOPT', `the store of ${environment} is only partly rebuilt`, fix);
+}
+
+export async function noteRollover(
+  store: EnvironmentStore,
+  state: Rollover['state'],
+  more: Pick<Rollover, 'keys_lost'> = {},
+): Promise<void> {
   const { since = new Date().toISOString() } = (await readRollover(store)) ?? {};
-  await store.put(KEY, encodeJson({ state, since }));
+  await store.put(KEY, encodeJson({ state, since, ...more }));
 }
 
 async function endRollover(store: EnvironmentStore): Promise<void> {

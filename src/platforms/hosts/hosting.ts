@@ -147,7 +147,9 @@ async function assertNoOtherNodes(
       if (await hasRecordOf(store, node.id)) continue;
       const isOurs = node.identity !== null && node.identity === (await readIdentity(store))?.id;
       const evidence = `${host} has its node ${node.id}`;
-      throw isOurs ? outdatedStore(owner, evidence) : missingStore(owner, evidence);
+      const rebuild = `stop and restart no node, and run \`quorate adopt ${name} --in-place\``;
+      const ifLost = hasPortBlock(node.address) ? rebuild : undefined;
+      throw isOurs ? outdatedStore(owner, evidence) : missingStore(owner, evidence, ifLost);
     }
     const taken = takenBy(node, addresses);
     if (taken === undefined) continue;

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
+import { assertMayCertify } from '../../operations/certificates/rollover.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import type { Hosting } from '../../platforms/index.js';
 import { hasCode, hasPortBlock, isInPlace, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
@@ -38,6 +39,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       if (isKnownAs<Config>(config) && !provider.run.hasApplied)
         await checkHost(provider.environment(config.environment), config, signal);
       const { environment, slot } = config;
+      if (typeof environment === 'string') await assertMayCertify(provider.environment(environment).store, environment);
       const position = { environment, host, slot, node_addresses };
       if (isKnownAs<Position>(position) && !provider.run.hasApplied)
         await assertAddressLeft(provider.environment(position.environment), position);
