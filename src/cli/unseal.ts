@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { SealedStore } from '../custody/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
@@ -41,7 +42,9 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
           return EXIT.done;
         }
         if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'in force');
-        const outcomes = await giveShare(environment, sealed, await readShare(input), spec.custody);
+        // Until a rekey, the threshold in force may differ from the stack's.
+        const inForce = (await new SealedStore(environment.store, spec.name).read()) ?? spec.custody;
+        const outcomes = await giveShare(environment, sealed, await readShare(input), inForce);
         const paint = paintFor(io.interactive, io.env);
         for (const outcome of outcomes) io.print(renderShare(outcome, paint));
         const code = exitOf(outcomes);

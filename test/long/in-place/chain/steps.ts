@@ -1,5 +1,7 @@
 // Each step leaves the servers as the next one needs them.
 import { expect } from 'vitest';
+import { acquireEngine } from '../../../../src/engine/index.js';
+import type { EngineRelease } from '../../../../src/schema/index.js';
 import { signal } from '../../../support/crash/process-tree.js';
 import { linesOf } from '../../../support/manual/pages.js';
 import { footprintOf } from '../../../support/platforms/hosts/servers.js';
@@ -42,9 +44,8 @@ async function killedAtEveryStep({ lab, secrets }: Takeover, line: string): Prom
 export async function plan(site: Takeover): Promise<void> {
   const footprints = () => Promise.all(site.servers.map((one) => footprintOf(site.rig, one)));
   const before = await footprints();
-  await site.succeeds(
-    `${INIT.replace(/\S+$/, site.servers.map(({ address }) => address).join(','))} --yes --no-install`,
-  );
+  expect(INIT).toMatch(/^init --hosts \S+$/);
+  await site.init();
   expect(await site.succeeds(PLAN)).toContain('6 voters on 3 servers, of which 1 may fail');
   expect(await footprints()).toEqual(before);
 }
@@ -108,14 +109,19 @@ export async function peerSeal(site: Takeover): Promise<void> {
       if (exitCode === 0) return;
       expect(text).toContain('QRT-UNSEAL-NEEDED');
       expect(stops).toBeLessThan(3);
-      for (const input of site.old.shares.slice(0, 3)) await site.type('unseal prod', { input });
+      const [first = '', ...others] = site.old.shares.slice(0, 3);
+      expect((await site.type('unseal prod', { input: first })).text).toMatch(/ 1\/3 shares$/m);
+      for (const input of others) await site.type('unseal prod', { input });
     }
   });
   expect((await site.type(LEAVE)).text).toContain('its seal is peers instead of shamir');
 }
 
-export async function upgrade(site: Takeover, name: string, version: string): Promise<void> {
-  site.edit(/Engine\.vault\('.+?'\)/, `Engine.${name}('${version}')`);
+export async function upgrade(site: Takeover, name: EngineRelease['name'], version: string): Promise<void> {
+  const { path, sha256 } = await acquireEngine({ name, version }, { policy: 'lab' });
+  // Tests have no Vault from its vendor.
+  const engine = name === 'vault' ? `file(${JSON.stringify({ name, version, path, sha256 })})` : `openbao('${version}')`;
+  site.edit(/Engine\.file\(.+?\)/, `Engine.${engine}`);
   await site.unnoticed(() => site.succeeds(`${DEPLOY} --auto-approve`));
   await site.healthy(site.servers, `${name}@${version}`);
 }

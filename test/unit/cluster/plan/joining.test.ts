@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { JoiningRecord, Observed } from '../../../../src/cluster/model/index.js';
+import type { InPlaceRecord, JoiningRecord, Observed } from '../../../../src/cluster/model/index.js';
 import { mayStop } from '../../../../src/cluster/plan/index.js';
 import { decided, desired, EMPTY, fresh, withNode, withReport } from '../builders.js';
 
@@ -39,4 +39,12 @@ describe('while machines join a cluster that Quorate did not create', () => {
     expect(verdict({ ...joining, opState: { ...joining.opState, dissolved: true } })).toBe('QRT-JOINING');
     expect(verdict(withNode(joining, 'a-1', { machine: 'gone', report: null }))).toBe('may');
   });
+});
+
+test('no cluster is bootstrapped alongside an old installation, which would lose its port', () => {
+  const empty = waiting(null);
+  const observed = { ...empty, opState: { ...empty.opState, inPlace: {} as InPlaceRecord } };
+  expect(decided(desired(IDS), observed)).toBe('refused QRT-JOINING');
+  expect(decided(desired(IDS, { standby: true }), observed)).toBe('nothing');
+  expect(mayStop('a-1', observed, 400).may).toBe(true);
 });
