@@ -11,9 +11,11 @@ export interface UrlTarget extends Pick<ClusterMember, 'machine_id' | 'slot' | '
 }
 
 /** The URL that clients use and that no single node owns; null if the stack has neither a name nor a load balancer. */
-export function endpointUrl({ names, balancer_address, port, client_tls }: ClusterSpec): string | null {
+export function endpointUrl({ names, balancer_address, port, client_tls, hosts }: ClusterSpec): string | null {
   if (client_tls) return client_tls.url;
-  const host = names?.[0] ?? balancer_address;
+  // `quorate init` lists each server's own name in `names`.
+  const servers = Object.values(hosts ?? {}).map(({ address }) => address.toLowerCase());
+  const host = names?.find((name) => servers.length < 2 || !servers.includes(name.toLowerCase())) ?? balancer_address;
   return host === null ? null : `https://${host}:${port ?? PORTS.api}`;
 }
 

@@ -20,6 +20,7 @@ import { isRemote } from '../../platforms/index.js';
 import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
 import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
+import { endpointNotes } from './endpoint.js';
 import { withFindings } from './findings.js';
 import { returnedProcesses } from './old-process.js';
 
@@ -82,6 +83,7 @@ export async function readStatus(
     notes: [
       ...(isOlder ? [newerSettings(report.environment)] : []),
       ...notes,
+      ...endpointNotes(observed.spec),
       ...nodeUrlProblems(observed.spec, observed.urls).map(({ code, message, fix }) => `${code}: ${message}. ${fix}`),
     ],
   };
