@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { root, runQuorate } from './child.mjs';
 import { fromCondaForge } from './conda-forge.mjs';
 import { installAwsBindings, installTools } from './dependencies.mjs';
+import { installKeycloak } from './keycloak.mjs';
 import { installMachinePackages } from './machine-packages.mjs';
 
 const OPENBAO = ['openbao@2.7.2', 'openbao@2.6.2'];
@@ -37,7 +38,9 @@ export async function installFor(tier, env = process.env) {
   await fromCondaForge('terraform-provider-aws', bindings.cdktf.provider.version, 'plugins');
   await fromCondaForge('terraform-provider-azurerm', '4.74.0', 'plugins');
   await fromCondaForge('terraform-provider-google', '7.33.0', 'plugins');
-  if (tier === 'long') await fromCondaForge('terraform-provider-vault', '5.9.0', 'plugins');
+  await fromCondaForge('terraform-provider-vault', '5.9.0', 'plugins');
+  const keycloak = tier === 'long' && (await installKeycloak());
+  if (keycloak) env.QUORATE_TEST_KEYCLOAK ||= keycloak;
   if (tier === 'long') await fromCondaForge('kubernetes-server', '1.34.3', 'bin/kube-apiserver');
   if (tier === 'long') await fromCondaForge('etcd', '3.4.16', 'bin/etcd');
   if (tier === 'long') await fromCondaForge('kubernetes-client', '1.34.3', 'bin/kubectl');

@@ -1,17 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import type { Command } from 'commander';
-import { endpointUrl } from '../cluster/index.js';
-import { EngineClient, findPrograms } from '../engine/index.js';
-import { engineBinary, publishAuthorities } from '../environment/index.js';
+import { findPrograms } from '../engine/index.js';
+import { engineBinary } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { reasonOf } from '../schema/index.js';
+import { ADMINISTRATORS, reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { forwardSignals } from './forward-signals.js';
-import { clientEntry, clientVariables, requestToken } from './login.js';
+import { requestToken } from './login/certificate.js';
+import { ownerOf, ownToken } from './login/own-token.js';
+import { type Session, withSession } from './login/session.js';
 
 /** Exit codes of our own, as `env` has them. */
 export const FAILED = 125;
@@ -21,7 +21,7 @@ export const NOT_RUN = 127;
 export function execCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('exec')
     .description(
-      "run a command with the cluster's address and CA; in a lab also with a token, which is revoked afterwards",
+      "run a command with the cluster's address and CA and your own login, through SSH if necessary; in a lab with a token that is revoked afterwards",
     )
     .argument('<command...>', "after --; the engine's binary is used if vault or bao is not installed")
     .action((name: string, words: string[]) => runCommand(io, FAILED, () => exec(io, name, words)));
@@ -34,33 +34,41 @@ export function execCommand(io: CommandIO = processIO): Command {
 
 async function exec(io: CommandIO, name: string, [program = '', ...args]: readonly string[]): Promise<number> {
   const { environment, spec } = await deployed(io.cwd, name);
-  const at = await clientEntry(environment, spec);
-  const caFile = await publishAuthorities(environment);
   const lacksClient = ['vault', 'bao'].includes(program) && (await findPrograms(program, io.env)).length === 0;
   const file = lacksClient ? (await engineBinary(environment, spec)).path : program;
-  // Either client may be run, and that of OpenBao prefers its own variables: so both kinds are set.
-  const variables = clientVariables('openbao', at, caFile);
-  // With this a stack can refuse any cluster but its own. Terraform ignores it where it is not declared.
-  const env = {
-    ...io.env,
-    ...variables,
-    TF_VAR_quorate_environment: name,
-    TF_VAR_quorate_endpoint: endpointUrl(spec) ?? '',
-  };
-  // Elsewhere the command uses the caller's own login.
-  if (spec.custody.type !== 'lab') return await run(io, file, args, env);
-  const { client_token: token } = await requestToken(environment, spec, 'admin');
-  const tls = { ca: await readFile(caFile, 'utf8'), ...(at.servername && { servername: at.servername }) };
-  const client = new EngineClient({ address: at.address, tls, token: () => token });
+  return await withSession(io, { name, environment, spec }, async (session) => {
+    const { env, client } = session;
+    if (spec.custody.type !== 'lab') return await run(io, file, args, { ...env, ...(await ownLogin(session)) });
+    const { client_token: token } = await requestToken(environment, spec, 'admin');
+    try {
+      return await run(io, file, args, { ...env, VAULT_TOKEN: token, BAO_TOKEN: token });
+    } finally {
+      await client
+        .withToken(token)
+        .token.revokeSelf()
+        .catch((error: unknown) =>
+          io.note(`The token expires within an hour; it could not be revoked: ${reasonOf(error)}`),
+        );
+    }
+  });
+}
+
+/** Variables for the caller's own login. A command also runs without one: it may need none, or log in itself. */
+async function ownLogin(session: Session): Promise<NodeJS.ProcessEnv> {
+  const { io, name } = session;
   try {
-    return await run(io, file, args, { ...env, VAULT_TOKEN: token, BAO_TOKEN: token });
-  } finally {
-    await client.token
-      .revokeSelf()
-      .catch((error: unknown) =>
-        io.note(`The token expires within an hour; it could not be revoked: ${reasonOf(error)}`),
-      );
-    await client.close();
+    const { token, isInFile } = await ownToken(session);
+    const owner = await ownerOf(session, token);
+    const unset = ['VAULT_TOKEN', 'BAO_TOKEN'].filter((one) => io.env[one]).map((one) => `unset ${one}; `);
+    if (!owner) io.note(`You are not logged in to ${name}: run \`${unset.join('')}npx quorate login ${name}\`.`);
+    return {
+      // Terraform knows neither OpenBao's variable nor its token helper.
+      ...(owner && !isInFile && { VAULT_TOKEN: token }),
+      [`TF_VAR_${ADMINISTRATORS.variable}`]: (owner?.isAdministrator && owner.username) || '',
+    };
+  } catch (error) {
+    io.note(`Your login to ${name} cannot be checked: ${reasonOf(error)}`);
+    return {};
   }
 }
 

@@ -46,7 +46,7 @@ export function initCommand(io: CommandIO = processIO): Command {
     .addOption(hosts.conflicts(['platform', 'withConfiguration']))
     .addOption(platform.choices(Object.keys(TEMPLATES)).conflicts('withConfiguration'))
     .option('--yes', 'ask nothing; with --hosts, accept unknown host keys and hold the key shares alone', false)
-    .option('--with-configuration', 'also write a stack for secrets engines, logins and their policies', false)
+    .option('--with-configuration', 'also give the lab a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
     .action((options: InitOptions) => runCommand(io, EXIT.failed, () => initialize(io, options)));
   return withExitCodes(command, { 0: 'done', 1: 'failed; it can be repeated' });
@@ -128,13 +128,21 @@ function toAdd(cwd: string, isProject: boolean, style: ProjectStyle, onlyProd: b
     (line) => !(hasProd && line.includes('ProdStack')),
   );
   const lacking = program === null ? [] : lines.filter((line) => !program.includes(line));
-  // Users fill in the properties of this stack, so its line does not stay as it was printed.
-  if (style.withConfiguration && program?.includes('new ConfigurationStack(') === false)
-    lacking.push(...configurationLines(style));
+  if (program !== null) lacking.push(...missingConfiguration(program, style, onlyProd));
   return [
     ...(lacking.length > 0 ? ['\nAdd to the program that cdktf.json runs, before app.synth():', ...lacking] : []),
     ...(unignored.length > 0 ? ['\nAdd to .gitignore:', ...unignored] : []),
   ];
+}
+
+/** Users fill in the properties of these stacks, so their lines do not stay as they were printed. */
+function missingConfiguration(program: string, style: ProjectStyle, onlyProd: boolean): readonly string[] {
+  const { imported, lab, prodImport, prod } = configurationLines(style);
+  const lines = [
+    ...(onlyProd && !program.includes('prod-config') ? [prodImport, prod] : []),
+    ...(style.withConfiguration && !/new ConfigurationStack\((?!.*prod-config)/.test(program) ? [lab] : []),
+  ];
+  return lines.length === 0 || program.includes('ConfigurationStack') ? lines : [imported, ...lines];
 }
 
 /** Text of the program that cdktf.json starts; empty if it cannot be told from the command. */

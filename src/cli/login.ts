@@ -1,173 +1,98 @@
-import { type Command, Option } from 'commander';
-import type { ClusterSpec } from '../cluster/index.js';
-import { ROLES, type RoleName } from '../custody/index.js';
-import { EngineError, EngineUnreachable, type TokenGrant } from '../engine/index.js';
-import { type Environment, entryOf, namedEntryOf, publishAuthorities, withCluster } from '../environment/index.js';
-import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
-import { CERTIFICATE_MOUNT, type EngineName, hasCode, PORTS, QuorateError } from '../schema/index.js';
-import { deployed, runOnDeployed } from './day-two.js';
-import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
-import { type Holding, holdingOf, rootTokenRecipe } from './keys/recipes.js';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { ROLES } from '../custody/index.js';
+import { EngineUnreachable } from '../engine/index.js';
+import { type CommandIO, processIO } from '../lib/index.js';
+import { usernameProblem } from '../schema/index.js';
+import { deployed } from './day-two.js';
+import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
+import { requestToken, unreachable } from './login/certificate.js';
+import { type LoginOptions, type LoginParameters, personalLogin, setPasswords } from './login/personal.js';
+import { withSession } from './login/session.js';
 
-/** `quorate login ENV`: prints a token to standard output, and nothing else. */
+interface Options extends LoginOptions {
+  readonly role: string;
+  readonly bootstrap?: readonly string[];
+  readonly setPassword?: readonly string[];
+}
+
+const OF_LOGINS = ['role', 'method', 'path', 'store', 'print', 'tokenOnly'];
+
+/** `quorate login ENV`: standard output gets a token, and nothing else. */
 export function loginCommand(io: CommandIO = processIO): Command {
-  const command = environmentCommand('login')
-    .description('log in with a certificate through the load balancer, and print only the token')
-    .option('--role <role>', `one of ${ROLES.join(', ')}`, 'admin')
-    .action((name: string, { role }: { role: string }) =>
-      runOnDeployed(io, name, async ({ environment, spec }) => {
-        const grant = await requestToken(environment, spec, role).catch(async (error: unknown) => {
-          const isExpected = role === 'admin' && spec.custody.type !== 'lab' && hasCode(error, 'QRT-ROLE');
-          throw isExpected ? noAdminLogin(name, await holdingOf(io.env, environment, spec)) : error;
-        });
-        io.print(grant.client_token);
-        if (io.interactive) io.note(hint(name, role as RoleName, grant.lease_duration));
-      }),
-    );
-  return withExitCodes(command, { 0: 'the token was printed', 1: 'no such role here, or no node answers' });
-}
-
-function hint(name: string, role: RoleName, seconds: number): string {
-  const line = `export VAULT_TOKEN=$(quorate login ${name}${role === 'admin' ? '' : ` --role ${role}`})`;
-  return `role ${role}, for ${Math.round(seconds / 60)} minutes; to use it: ${line}`;
-}
-
-interface EnvOptions {
-  readonly shell: ShellLanguage;
-  readonly unset: boolean;
-}
-
-/** `quorate env ENV`: prints the variables with which standard clients and libraries find and trust the cluster. */
-export function envCommand(io: CommandIO = processIO): Command {
-  const command = environmentCommand('env')
-    .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
-    .option('--unset', 'print the commands that unset them', false)
-    .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')
-    .action((name: string, options: EnvOptions) =>
-      runCommand(io, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(io.cwd, name);
-        const at = await clientEntry(environment, spec);
-        if (options.unset) {
-          const variables = clientVariables(clientOf(io, spec), at, '');
-          io.print(renderUnset(Object.keys(variables), options.shell));
-          return EXIT.done;
-        }
-        const file = await publishAuthorities(environment);
-        io.print(renderExports(clientVariables(clientOf(io, spec), at, file), options.shell));
-        if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
-        return EXIT.done;
-      }),
-    );
-  return withExitCodes(command, { 0: 'printed', 1: 'not deployed, or its CAs cannot be read' });
-}
-
-/** Where clients reach the cluster, and the name that its certificate has there. */
-export async function clientEntry(environment: Environment, spec: ClusterSpec) {
-  const { host, port, servername } = await namedEntryOf(environment, spec);
-  if (spec.client_tls)
-    return { address: spec.client_tls.url ?? `https://${host}:${spec.port ?? PORTS.api}`, servername };
-  return { address: `https://${host}:${port}`, servername };
-}
-
-/**
- * Gets a token of this role by certificate login, through the load balancer if there is one.
- *
- * @throws QuorateError `QRT-ROLE` when there is no such role in this environment, `QRT-UNREACHABLE` when nothing
- * answers.
- */
-export async function requestToken(environment: Environment, spec: ClusterSpec, role: string): Promise<TokenGrant> {
-  if (!isRole(role)) throw noSuchRole(environment.name, role);
-  const { host, ...through } = await entryOf(environment, spec);
-  return await withCluster(environment, spec, async ({ logins }) => {
-    try {
-      const client = await logins.connect(role, host, through);
-      return await client.cert(CERTIFICATE_MOUNT).login(role);
-    } catch (error) {
-      if (error instanceof EngineUnreachable) throw unreachable(environment.name, error);
-      // The engine answers the same when a role does not exist as when it does not accept the certificate.
-      if (error instanceof EngineError && (error.status === 400 || error.status === 403)) {
-        throw rejected(environment.name, role);
-      }
-      throw error;
-    }
+  const command: Command = environmentCommand('login')
+    .description(
+      'log in as `vault login` does: the token is stored, and printed only to a pipe. In a lab, or with --role, only print the token of a certificate login',
+    )
+    .argument('[parameters...]', 'KEY=VALUE for the auth method, such as username=alice; password=- or password=@FILE')
+    .option('--method <type>', 'type of the auth method (default: oidc if the cluster lists it, otherwise userpass)')
+    .option('--path <path>', 'path of the auth method (default: its type)')
+    .addOption(new Option('--no-print', 'do not print the token').conflicts(['store', 'tokenOnly']))
+    .option('--no-store', 'print the token instead of storing it')
+    .option('--token-only', 'the same as --no-store', false)
+    .addOption(new Option('--role <role>', `one of ${ROLES.join(', ')}`).default('admin').conflicts(['method', 'path']))
+    .addOption(
+      new Option(
+        '--bootstrap <names>',
+        'use your key share to create these administrators, separated by commas, and log in as the first',
+      )
+        .argParser(usernames)
+        .conflicts([...OF_LOGINS, 'setPassword']),
+    )
+    .addOption(
+      new Option('--set-password <names>', 'set the passwords of these administrators, with your own login')
+        .argParser(usernames)
+        .conflicts(OF_LOGINS),
+    )
+    .action((name: string, words: string[], options: Options) => {
+      const parameters = Object.fromEntries(words.map((word) => parameterOf(command, word)));
+      return runOrFail(io, () => logIn(io, name, options, parameters));
+    });
+  // `vault login` writes its options with one dash.
+  const parse = command.parseOptions.bind(command);
+  command.parseOptions = (words) => parse(words.map((word) => word.replace(/^-(?=method|path|no-|token-)/, '--')));
+  return withExitCodes(command, {
+    0: 'logged in, or the share or password was accepted',
+    1: 'denied, or no node answers',
   });
 }
 
-function isRole(role: string): role is RoleName {
-  return (ROLES as readonly string[]).includes(role);
+async function logIn(io: CommandIO, name: string, options: Options, parameters: LoginParameters): Promise<void> {
+  const { environment, spec } = await deployed(io.cwd, name);
+  const { role, method, path, bootstrap: first, setPassword } = options;
+  const { username, password } = parameters;
+  const isPersonal = spec.custody.type !== 'lab' || (method ?? path ?? username ?? first ?? setPassword) !== undefined;
+  if (role !== 'admin' || !isPersonal) {
+    const grant = await requestToken(environment, spec, role);
+    if (options.print) io.print(grant.client_token);
+    if (io.interactive) io.note(hint(name, role, grant.lease_duration));
+    return;
+  }
+  await withSession(io, { name, environment, spec }, async (session) => {
+    if (first) await (await import('./login/bootstrap.js')).bootstrap(session, first, password);
+    else if (setPassword) await setPasswords(session, setPassword, password);
+    else await personalLogin(session, options, parameters);
+  }).catch((error: unknown) => {
+    throw error instanceof EngineUnreachable ? unreachable(name, error) : error;
+  });
 }
 
-function noSuchRole(environment: string, role: string): QuorateError {
-  return new QuorateError(
-    'QRT-ROLE',
-    `there is no role "${role}" in ${environment}: roles are ${ROLES.join(', ')}`,
-    'Choose one with --role. Only a lab has the role admin.',
-  );
+function usernames(list: string): readonly string[] {
+  const names = [...new Set(list.split(',').map((name) => name.trim()))];
+  const problem = usernameProblem(names);
+  if (problem) throw new InvalidArgumentError(`${problem}.`);
+  return names;
 }
 
-function rejected(environment: string, role: RoleName): QuorateError {
-  return new QuorateError(
-    'QRT-ROLE',
-    `the cluster of ${environment} rejects the login with the role "${role}"`,
-    `The role was changed or removed, or the certificate is not valid: see \`quorate status ${environment}\`.`,
-  );
+/** The errors do not repeat the argument, which may be a secret. */
+function parameterOf(command: Command, word: string): [string, string] {
+  const [, key, value = ''] = /^(\w+)=(.*)$/s.exec(word) ?? [];
+  if (key === undefined) command.error('error: too many arguments: expected KEY=VALUE, and commas between names');
+  if (['password', 'token'].includes(key) && !/^(-$|@)/.test(value))
+    command.error(`error: other users can see arguments: leave out the ${key}, or use ${key}=- or ${key}=@FILE`);
+  return [key, value];
 }
 
-function noAdminLogin(environment: string, holding: Holding): QuorateError {
-  return new QuorateError(
-    'QRT-ROLE',
-    `${environment} has no admin login: only a lab has one`,
-    [
-      'The first admin token is a root token, generated from the key shares:',
-      ...rootTokenRecipe(environment, holding).map((line) => `  ${line}`),
-      `For a token with fewer rights, add --role with one of ${ROLES.filter((role) => role !== 'admin').join(', ')}.`,
-    ].join('\n'),
-  );
-}
-
-function unreachable(environment: string, cause: EngineUnreachable): QuorateError {
-  return new QuorateError(
-    'QRT-UNREACHABLE',
-    `the endpoint of ${environment} does not respond: ${cause.message}`,
-    `\`quorate status ${environment}\` shows what is wrong.`,
-    { cause },
-  );
-}
-
-const SHELLS = ['sh', 'fish'] as const;
-type ShellLanguage = (typeof SHELLS)[number];
-
-/** Environment variables for a standard client; OpenBao's client reads `BAO_…` as well as `VAULT_…`. */
-export function clientVariables(
-  engine: EngineName,
-  { address, servername }: { readonly address: string; readonly servername?: string | undefined },
-  caFile: string,
-): Record<string, string> {
-  const variables = { ADDR: address, CACERT: caFile, ...(servername && { TLS_SERVER_NAME: servername }) };
-  const prefixes = engine === 'openbao' ? ['VAULT', 'BAO'] : ['VAULT'];
-  return Object.fromEntries(
-    prefixes.flatMap((prefix) => Object.entries(variables).map(([name, value]) => [`${prefix}_${name}`, value])),
-  );
-}
-
-/** `bao` prefers its own variables: those of an earlier cluster would send it there, with the token of this one. */
-function clientOf({ env }: CommandIO, { engine }: ClusterSpec): ClusterSpec['engine']['name'] {
-  return env['BAO_ADDR'] || env['BAO_CACERT'] ? 'openbao' : engine.name;
-}
-
-/** One export command per line. */
-export function renderExports(variables: Readonly<Record<string, string>>, shell: ShellLanguage): string {
-  const lines = Object.entries(variables).map(([name, value]) =>
-    shell === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
-  );
-  return lines.join('\n');
-}
-
-/** One unset command per line. */
-export function renderUnset(names: readonly string[], shell: ShellLanguage): string {
-  return names.map((name) => (shell === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
-}
-
-function fishQuoted(value: string): string {
-  return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
+function hint(name: string, role: string, seconds: number): string {
+  const line = `export VAULT_TOKEN=$(quorate login ${name}${role === 'admin' ? '' : ` --role ${role}`})`;
+  return `role ${role}, for ${Math.round(seconds / 60)} minutes; to use it: ${line}`;
 }

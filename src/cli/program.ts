@@ -22,7 +22,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
     env: [
       'print the environment variables with which `vault` and `bao` find and trust the cluster',
-      async (io) => (await import('./login.js')).envCommand(io),
+      async (io) => (await import('./env.js')).envCommand(io),
     ],
     down: [
       'remove a local environment: processes, data, keys and Terraform state',
@@ -30,7 +30,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
   },
   'Every day:': {
-    login: ['print a token', async (io) => (await import('./login.js')).loginCommand(io)],
+    login: ['log in, or create the first administrators', async (io) => (await import('./login.js')).loginCommand(io)],
     exec: ['run a command as a client of the cluster', async (io) => (await import('./exec.js')).execCommand(io)],
     diff: [
       'plan a stack and show what would change, and whether the cluster keeps its quorum',

@@ -17,6 +17,7 @@ export type { AzurePlatform } from './azure/platform.js';
 export type { AzurePlatformProps } from './azure/props.js';
 export { Certificate, type CertificateProps, type ProxyCertificateProps } from './certificate.js';
 export type { CloudPlatformProps } from './cloud/props.js';
+export { storeStateWith } from './configuration-state.js';
 export { Custody, type PgpCustodyProps, type ShareProps } from './custody.js';
 export { Engine, type EngineFileProps } from './engine.js';
 export type {
@@ -38,6 +39,7 @@ export type { HostsPlatform } from './hosts/platform.js';
 export type { HostProps, HostsPlatformProps } from './hosts/props.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
+export { Administrators, type AdministratorsProps, administratorsOf } from './logins/administrators.js';
 export { GitHubLogin, GitLabLogin } from './logins/ci.js';
 export { checkIssuerBefore } from './logins/issuer-check.js';
 export { KubernetesLogin } from './logins/kubernetes.js';

@@ -1,4 +1,5 @@
 export * from '../protocol/index.js';
+export * from './administrators.js';
 export * from './agent-program.js';
 export * from './authority.js';
 export * from './colors.js';

@@ -53,6 +53,8 @@ export interface PlanOptions {
   readonly destroy?: boolean;
   /** Addresses of resources that Terraform is told to replace. @default none */
   readonly replace?: readonly string[];
+  /** Addresses to which the plan is limited, with their dependencies. @default the whole stack */
+  readonly targets?: readonly string[];
   /**
    * Tells whether an object can be used whose creation failed half way. Protected ones that can are kept; without this
    * function the plan only says how.
@@ -146,7 +148,7 @@ async function planProject(name: string, options: PlanOptions, provider: Running
 
 async function planDir(
   stack: SynthesisedStack,
-  { destroy = false, replace = [], isWhole, note }: Partial<PlanOptions>,
+  { destroy = false, replace = [], targets = [], isWhole, note }: Partial<PlanOptions>,
   provider: RunningProvider,
 ): Promise<Planned> {
   const { dir, configurationFile } = stack;
@@ -158,7 +160,11 @@ async function planDir(
   try {
     closePlan(join(dir, 'plan'));
     const file = join(own, 'plan');
-    const chosen = [...(destroy ? ['-destroy'] : []), ...replace.map((address) => `-replace=${address}`)];
+    const chosen = [
+      ...(destroy ? ['-destroy'] : []),
+      ...replace.map((address) => `-replace=${address}`),
+      ...targets.map((address) => `-target=${address}`),
+    ];
     const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen];
     let planned = await runTerraform(args, { dir, env });
     // Terraform itself notices that providers, modules or the backend have changed.

@@ -1,20 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import * as z from 'zod';
-import { type ClusterSpec, membersOf } from '../../cluster/index.js';
-import { sharedStateOf } from '../../environment/index.js';
+import type { ClusterSpec } from '../../cluster/index.js';
+import { findProjectDir, sharedStateOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { hasPortBlock, ipOf, isRehearsal, isSecondary, PORTS } from '../../schema/index.js';
+import { unnamedServers } from '../../operations/status/endpoint.js';
+import { isRehearsal, PORTS } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
+import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
-import { holdingOf, rootTokenRecipe } from '../keys/recipes.js';
+import { bootstrapRecipe, holdingOf, rootTokenRecipe } from '../keys/recipes.js';
 
 const configuration = z.object({
   terraform: z.object({ backend: z.record(z.string(), z.object({ path: z.string().optional() })) }),
 });
 
-/** What an operator needs after the first successful deploy: an admin token, and a list of what to back up. */
+/** What an operator needs after the first successful deploy: a login, and a list of what to back up. */
 export async function firstSteps(
   { cwd, env }: Pick<CommandIO, 'cwd' | 'env'>,
   name: string,
@@ -27,7 +29,11 @@ export async function firstSteps(
   const token = holding
     ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
     : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
-  const login = ['\nGet the first admin token:', ...token.map((line) => `  ${line}`)];
+  const [title, steps] =
+    holding && administratorsStack(findProjectDir(cwd), name)
+      ? ['Create the first administrator, and log in:', bootstrapRecipe(name, holding)]
+      : ['Get the first admin token:', token];
+  const login = [`\n${title}`, ...steps.map((line) => `  ${line}`)];
   // A local copy is thrown away.
   if (isRehearsal(env)) return login;
   const stateFile = stateFileOf(plan);
@@ -51,13 +57,15 @@ export async function firstSteps(
 
 /** Without an endpoint, the output `address` is that of a single server. */
 function clientAddresses(spec: ClusterSpec): readonly string[] {
-  const servers = membersOf(spec).filter(({ slot, address }) => hasPortBlock(address) && !isSecondary(slot));
-  if (spec.balancer_address !== null || servers.length < 2) return [];
+  const addresses = unnamedServers(spec);
+  if (addresses.length === 0) return [];
   return [
     '\nEvery server takes clients:',
-    ...servers.map(({ address }) => `  https://${ipOf(address)}:${spec.port ?? PORTS.api}`),
-    '  A client that knows only one is down while that server is off. Give clients a DNS name with',
-    '  all addresses, or a load balancer (node_modules/quorate/docs/guides/client-endpoint.md).',
+    ...addresses.map((address) => `  https://${address}:${spec.port ?? PORTS.api}`),
+    'A client that knows only one fails while that server is down. Give them one DNS name:',
+    ...addresses.map((address) => `  vault.example.com.  60  IN  A  ${address}`),
+    "  Then add `entry: Entry.at('vault.example.com')` to the platform's options, and deploy",
+    '  (node_modules/quorate/docs/guides/client-endpoint.md).',
   ];
 }
 

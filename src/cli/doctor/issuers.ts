@@ -4,7 +4,7 @@ import type { AgentClient } from '../../channel/index.js';
 import { readSpec } from '../../cluster/index.js';
 import { clusterPlatform, openEnvironment } from '../../environment/index.js';
 import { type OutboundRequest, outboundRequest, reasonOf, visible } from '../../schema/index.js';
-import { lastConfigurations } from '../../terraform/synthesis.js';
+import { configurationStacks } from '../../terraform/configuration-stacks.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 
 /** A server that an auth method contacts. Only `oidc` needs the token endpoint; `kubernetes` has no discovery. */
@@ -25,9 +25,9 @@ export async function checkIssuers(
   given: readonly string[],
   note: (text: string) => void,
 ): Promise<readonly Finding[]> {
-  const stacks = configuration === undefined ? [] : lastConfigurations(project);
+  const stacks = configuration === undefined ? [] : configurationStacks(project);
   const servers = [
-    ...stacks.flatMap((stack) => loginServersIn(stack, name)),
+    ...stacks.flatMap((stack) => (stack.environment === name ? loginServersIn(stack.configuration) : [])),
     ...given.map((url) => ({ url, type: 'oidc' as const })),
   ];
   if (servers.length === 0) return [];
@@ -60,7 +60,6 @@ const blocks = <T>(block: z.ZodType<T>) =>
     .default({})
     .transform((all) => Object.values(all));
 const configurationStack = z.object({
-  variable: z.object({ quorate_environment: z.object({ validation: z.array(z.object({ condition: z.string() })) }) }),
   resource: z.object({
     vault_jwt_auth_backend: blocks(
       z.object({
@@ -75,10 +74,9 @@ const configurationStack = z.object({
   }),
 });
 
-function loginServersIn(stack: unknown, environment: string | null): LoginServer[] {
+function loginServersIn(stack: unknown): LoginServer[] {
   const { data } = configurationStack.safeParse(stack);
-  if (!data?.variable.quorate_environment.validation.some(({ condition }) => condition.includes(`"${environment}"`)))
-    return [];
+  if (!data) return [];
   const { vault_jwt_auth_backend: jwt, vault_kubernetes_auth_backend_config: kubernetes } = data.resource;
   return [
     ...jwt.flatMap(({ type, oidc_discovery_url: url, oidc_discovery_ca_pem: ca }) => (url ? [{ type, url, ca }] : [])),

@@ -1,8 +1,8 @@
 /** Text of `stacks/configuration.ts`: a stack for what is inside a cluster, with Terraform's provider `vault`. */
-export const CONFIGURATION = `import { LocalBackend, TerraformProvider, TerraformResource, TerraformStack, TerraformVariable } from 'cdktf';
+export const CONFIGURATION = `import { TerraformProvider, TerraformResource, TerraformStack, TerraformVariable } from 'cdktf';
 import type { Construct } from 'constructs';
 import type { GitHubLoginProps, GitLabLoginProps, KubernetesLoginProps } from 'quorate';
-import { checkIssuerBefore, GitHubLogin, GitLabLogin, KubernetesLogin } from 'quorate';
+import { Administrators, checkIssuerBefore, GitHubLogin, GitLabLogin, KubernetesLogin, storeStateWith } from 'quorate';
 
 /** A PostgreSQL database of your own. The nodes of the cluster connect to it. */
 export interface Database {
@@ -26,9 +26,11 @@ export interface IdentityProvider {
   readonly issuer: string;
   /** The client's secret is the key \`client_secret\` of \`secret/setup/oidc\`. */
   readonly clientId: string;
-  /** Only people with this value in the claim \`groups\` can log in. */
-  readonly group: string;
-  /** Scopes beside \`openid\` that the provider needs to send that claim. @default none */
+  /** People with this value in the claim \`groups\` manage the application's secrets. @default nobody */
+  readonly group?: string;
+  /** People with this value in that claim administer the cluster. @default nobody */
+  readonly administrators?: string;
+  /** Scopes that the provider needs to send that claim, in addition to openid, profile and email. @default none */
   readonly scopes?: readonly string[];
   /** Certificate of its authority, as PEM. @default the authorities that the nodes' system trusts */
   readonly ca?: string;
@@ -39,6 +41,8 @@ export interface IdentityProvider {
 export interface ConfigurationProps {
   /** The environment whose cluster is configured. */
   readonly environment: string;
+  /** User names of the administrators who log in with a password. @default none */
+  readonly administrators?: readonly string[];
   /** The application gets certificates for \`app.DOMAIN\`. @default 'example.internal' */
   readonly domain?: string;
   /** @default none: \`database/\` is mounted and has no connection */
@@ -51,22 +55,29 @@ export interface ConfigurationProps {
   readonly gitlab?: GitLabLoginProps;
   /** Lets pods log in at \`auth/kubernetes\`. @default none */
   readonly kubernetes?: KubernetesLoginProps;
-  /** Creates the backend of the state. @default a file that \`quorate down\` removes with the environment */
+  /** Creates the backend of the state. @default a file in the environment's directory, which \`quorate store move\` shares */
   readonly backend?: (stack: TerraformStack) => void;
 }
 
 const HOUR = 3600;
+const PEOPLE = {
+  'secret/data/app/*': ['create', 'read', 'update', 'patch', 'delete'],
+  'secret/metadata/app/*': ['read', 'list'],
+};
 
 /**
  * What is inside a cluster: secrets engines, logins and policies. No secret is in its configuration, plan or state.
  * Resources and arguments are those of https://registry.terraform.io/providers/hashicorp/vault/5.9.0/docs
  */
 export class ConfigurationStack extends TerraformStack {
+  /** \`quorate exec\` sets it. It is empty while the cluster has neither a name nor a load balancer. */
+  private readonly endpoint = new TerraformVariable(this, 'quorate_endpoint', { type: 'string', default: '' });
+
   constructor(scope: Construct, id: string, props: ConfigurationProps) {
     super(scope, id);
     const { environment, domain = 'example.internal', database, identityProvider, backend } = props;
     if (backend) backend(this);
-    else new LocalBackend(this, { path: \`../../../.quorate/\${environment}/\${id}.tfstate\` });
+    else storeStateWith(this, environment);
     // For write-only arguments.
     this.addOverride('terraform.required_version', '>= 1.11');
     // \`quorate exec\` sets it, so that a shell with the address of another cluster cannot deploy this stack there.
@@ -74,8 +85,8 @@ export class ConfigurationStack extends TerraformStack {
       condition: \`\\\${var.quorate_environment == "\${environment}"}\`,
       errorMessage: \`This stack configures \${environment}. Put "npx quorate exec \${environment} --" before the command.\`,
     });
-    // The name of its token in the audit log. The reference also keeps the provider from starting before that check.
-    new VaultProvider(this, 'vault').addOverride('token_name', \`terraform-\\\${var.quorate_environment}\`);
+    // Without a child token, the audit log names the caller. The reference keeps the provider from starting before that check.
+    new VaultProvider(this, 'vault').addOverride('skip_child_token', '\${var.quorate_environment != ""}');
 
     const secrets = this.resource('vault_mount', 'secret', { path: 'secret', type: 'kv', options: { version: '2' } });
     this.machines([
@@ -83,7 +94,11 @@ export class ConfigurationStack extends TerraformStack {
       this.certificates(domain),
       this.database(secrets, database),
     ]);
-    this.people(secrets, identityProvider);
+    const oidc = this.people(secrets, identityProvider);
+    const name = identityProvider?.administrators;
+    const group = oidc && name ? { name, backend: oidc } : undefined;
+    if (props.administrators || group)
+      new Administrators(this, 'administrators', { users: props.administrators, group, paths: Object.keys(PEOPLE) });
     if (props.github) new GitHubLogin(this, 'github', props.github);
     if (props.gitlab) new GitLabLogin(this, 'gitlab', props.gitlab);
     if (props.kubernetes) new KubernetesLogin(this, 'kubernetes', props.kubernetes);
@@ -134,8 +149,7 @@ export class ConfigurationStack extends TerraformStack {
 
   /** Tells clients where CA and CRL are, keeps the CRL valid, and deletes expired certificates. */
   private revocation(backend: string): void {
-    // \`quorate exec\` sets it. It is empty while the cluster has neither a name nor a load balancer.
-    const endpoint = new TerraformVariable(this, 'quorate_endpoint', { type: 'string', default: '' }).stringValue;
+    const endpoint = this.endpoint.stringValue;
     this.resource('vault_pki_secret_backend_config_urls', 'urls', {
       count: \`\\\${var.quorate_endpoint == "" ? 0 : 1}\`,
       backend,
@@ -193,14 +207,15 @@ export class ConfigurationStack extends TerraformStack {
     return this.policy('app-database', { 'database/creds/app': ['read'] });
   }
 
-  /** OIDC: the members of one group log in with a browser, and manage the application's secrets. */
-  private people(secrets: TerraformResource, provider?: IdentityProvider): void {
-    const policy = this.policy('people', {
-      'secret/data/app/*': ['create', 'read', 'update', 'patch', 'delete'],
-      'secret/metadata/app/*': ['read', 'list'],
-    });
-    if (!provider) return;
-    const { issuer, clientId, group, scopes = [], ca, secretVersion = 1 } = provider;
+  /** OIDC: the members of the groups log in with a browser. Returns the auth method. */
+  private people(secrets: TerraformResource, provider?: IdentityProvider): TerraformResource | undefined {
+    const policy = this.policy('people', PEOPLE);
+    if (!provider) return undefined;
+    const { issuer, clientId, group, administrators, scopes = [], ca, secretVersion = 1 } = provider;
+    const groups = [group, administrators].flatMap((name) => name || []);
+    // Terraform's provider would take a comma for a list.
+    if (groups.length === 0 || groups.some((name) => name.includes(',')))
+      throw new Error('identityProvider needs group, administrators or both: one name each, without a comma.');
     const oidc = this.resource('vault_jwt_auth_backend', 'oidc', {
       type: 'oidc',
       path: 'oidc',
@@ -217,14 +232,22 @@ export class ConfigurationStack extends TerraformStack {
       role_name: 'people',
       role_type: 'oidc',
       user_claim: 'sub',
-      bound_claims: { groups: group },
-      oidc_scopes: scopes,
-      // Where \`vault login -method=oidc\` listens.
-      allowed_redirect_uris: ['http://localhost:8250/oidc/callback'],
-      token_policies: [policy],
+      // For the audit log.
+      claim_mappings: { preferred_username: 'username', email: 'email' },
+      groups_claim: 'groups',
+      bound_claims: { groups: groups.join(',') },
+      oidc_scopes: ['profile', 'email', ...scopes],
+      // The command line; the web UI through \`quorate connect\`, and at the cluster's endpoint as a browser writes it.
+      allowed_redirect_uris: [
+        'http://localhost:8250/oidc/callback',
+        'https://127.0.0.1:8200/ui/vault/auth/oidc/oidc/callback',
+        '\${trimsuffix(coalesce(var.quorate_endpoint, "https://127.0.0.1:8200"), ":443")}/ui/vault/auth/oidc/oidc/callback',
+      ],
+      token_policies: group ? [policy] : [],
       token_ttl: HOUR,
       token_max_ttl: 8 * HOUR,
     });
+    return oidc;
   }
 
   /** A value of \`secret/setup/NAME\`, for write-only arguments. It is ephemeral: Terraform stores it nowhere. */

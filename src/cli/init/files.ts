@@ -2,7 +2,7 @@ import { NEWEST_TESTED } from '../../schema/index.js';
 import { CONFIGURATION } from './configuration.js';
 import type { PackageManager } from './package-manager.js';
 import { AWS, type Production } from './platform-stacks.js';
-import { prodStack } from './prod-stack.js';
+import { indented, prodStack } from './prod-stack.js';
 import { reviewWorkflow } from './review-workflow.js';
 
 /** Properties of a project that its files depend on. */
@@ -31,35 +31,48 @@ export const prodLines = ({ suffix }: ProjectStyle): readonly [imported: string,
   "new ProdStack(app, 'prod');",
 ];
 
-/** The same for the stack `lab-config`. */
-export const configurationLines = ({ suffix }: ProjectStyle): readonly [imported: string, created: string] => [
-  `import { ConfigurationStack } from './stacks/configuration${suffix}';`,
-  "new ConfigurationStack(app, 'lab-config', { environment: 'lab' });",
-];
+/** The same for the configuration stacks. */
+export const configurationLines = ({ suffix }: ProjectStyle) => ({
+  imported: `import { ConfigurationStack } from './stacks/configuration${suffix}';`,
+  lab: "new ConfigurationStack(app, 'lab-config', { environment: 'lab' });",
+  prodImport: "import { administratorsOf } from 'quorate';",
+  prod: `new ConfigurationStack(app, 'prod-config', {
+  environment: 'prod',
+  administrators: administratorsOf('prod'),
+});`,
+});
 
 function main(style: ProjectStyle): string {
-  const [imported = '', created = ''] = style.withConfiguration
-    ? configurationLines(style).map((line) => `${line}\n`)
-    : [];
+  const configuration = configurationLines(style);
   return `import { App } from 'cdktf';
-${imported}import { LabStack } from './stacks/lab${style.suffix}';
+${configuration.prodImport}
+${configuration.imported}
+import { LabStack } from './stacks/lab${style.suffix}';
 import { holders, ProdStack } from './stacks/prod${style.suffix}';
 
 const app = new App();
 new LabStack(app, 'lab');
-${created}// Exists once stacks/prod.ts is filled in and stacks/holders has keys.
-if (holders.length > 0) new ProdStack(app, 'prod');
+${style.withConfiguration ? `${configuration.lab}\n` : ''}// They exist once stacks/prod.ts is filled in and stacks/holders has keys.
+if (holders.length > 0) {
+  new ProdStack(app, 'prod');
+${indented(configuration.prod, 2)}
+}
 app.synth();
 `;
 }
 
 function prodMain(style: ProjectStyle): string {
   const [imported, created] = prodLines(style);
+  const configuration = configurationLines(style);
   return `import { App } from 'cdktf';
+${configuration.prodImport}
+${configuration.imported}
 ${imported}
 
 const app = new App();
 ${created}
+// What is inside the cluster: administrators, logins, secrets engines and policies.
+${configuration.prod}
 app.synth();
 `;
 }
@@ -80,6 +93,7 @@ export class LabStack extends TerraformStack {
       seal: Seal.static(),
       platform: Platform.local(),
       nodes: 3,
+      ui: true,
       deletionProtection: false,
     });
     new TerraformOutput(this, 'address', { value: cluster.url });
@@ -121,7 +135,7 @@ export function projectFiles(
     ...(!production && { 'stacks/lab.ts': lab(version) }),
     'stacks/prod.ts': prodStack(version, parts),
     ...files,
-    ...(style.withConfiguration && { 'stacks/configuration.ts': CONFIGURATION }),
+    'stacks/configuration.ts': CONFIGURATION,
     'tsconfig.json': TSCONFIG,
     '.gitignore': `${IGNORED.join('\n')}\n`,
     ...(reviewed && { '.github/workflows/quorate.yml': reviewWorkflow(style.manager) }),

@@ -31,6 +31,10 @@ const LOCAL_BACKEND = [
 new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });`,
 ] as const;
 
+const UI = `// The web UI, at /ui/ of the clients' address. \`npx quorate connect prod\` reaches it through SSH.
+ui: true,
+`;
+
 const PEER_SEAL = `// Nodes unseal each other. After all were off at once, run \`npx quorate unseal prod\`.
 seal: Seal.peers(),
 `;
@@ -51,7 +55,7 @@ ${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of 
 custody: Custody.pgp({ recipients: holders, threshold: ${parts.threshold ?? 'Math.floor(holders.length / 2) + 1'} }),
 // To copy them elsewhere, see node_modules/quorate/docs/guides/restore.md#copy-snapshots-off-the-machines.
 snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} }),
-// To destroy the cluster, first deploy once with false.
+${/^ui:/m.test(parts.properties) ? '' : UI}// To destroy the cluster, first deploy once with false.
 deletionProtection: true,`;
   const body = `${blanks ? `if (unfilled.length > 0) throw new Error(\`Fill in \${unfilled.join(', ')} in stacks/prod.ts\`);\n` : ''}if (holders.length === 0) throw new Error('Put the public PGP key of each share holder into ${HOLDERS}');
 ${statements}

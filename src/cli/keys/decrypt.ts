@@ -41,14 +41,19 @@ export function decryptCommand(io: CommandIO): Command {
         command.error('error: specify either an environment or --file');
       return runOrFail(io, async () => {
         if (io.interactive) throw onTerminal(name ?? 'ENV');
-        const shares = name === undefined ? await fromFiles(io, options) : [await fromStore(io, name, options)];
+        const shares = name === undefined ? await fromFiles(io, options) : [await ownShare(io, name, options)];
         io.print(shares.join('\n'));
       });
     });
   return withExitCodes(command, { 0: 'the share was printed', 1: 'no matching private key, or failed' });
 }
 
-async function fromStore({ cwd, env }: CommandIO, name: string, options: Options): Promise<string> {
+/** Decrypts the caller's share in the store. @throws QuorateError `QRT-PRIVATE-KEY` */
+export async function ownShare(
+  { cwd, env }: CommandIO,
+  name: string,
+  options: Options = { new: false, seal: false },
+): Promise<string> {
   const { environment, spec } = await deployed(cwd, name);
   const kept = options.seal
     ? (await peerSealShares(environment, spec))?.shares

@@ -38,6 +38,19 @@ export function rootTokenRecipe(name: string, { holders, threshold, keyFile }: H
   ];
 }
 
+/** How the holders of an environment create its first administrators, one step per line. */
+export function bootstrapRecipe(name: string, { holders, threshold, keyFile }: Holding): readonly string[] {
+  const login = `npx quorate login ${name} --bootstrap YOUR-NAME`;
+  if (threshold === 1 && keyFile) return [`\`${login}\``];
+  const turns = `Then ${threshold} of the ${holders} holders run this, each with their own file; the last one sets a password:`;
+  return [
+    `\`npx quorate keys export ${name} --to shares\``,
+    ...(holders > 1 ? [turns] : []),
+    `\`gpg --decrypt shares/share-1-*.pgp | ${login}\``,
+    ...(keyFile ? [`For your own share: \`${login}\``] : []),
+  ];
+}
+
 /** Before a terminal asks for a share: tells a holder whose key is on this workstation how to enter theirs. */
 export async function hintAtOwnShare(
   ask: (text: string) => void,

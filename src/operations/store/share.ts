@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { posix } from 'node:path';
+import { join, posix } from 'node:path';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import {
@@ -12,6 +12,7 @@ import {
 } from '../../environment/index.js';
 import { shellWord } from '../../lib/index.js';
 import { assertConditionalWrites, directoryAt, isOnServer, objectsAt, type StoreLocation } from '../../state/index.js';
+import { configurationStacks } from '../../terraform/configuration-stacks.js';
 import { readRecovery } from '../backup/recovery.js';
 import { checkStateMove, moveState, type StateMove } from './move-state.js';
 import { atWork, moveStore, type StoreMove, type StoreMoved } from './move-store.js';
@@ -68,6 +69,7 @@ export async function shareEnvironment(sharing: Sharing): Promise<Shared> {
   const moved = await moveStore(sharing);
   sharing.signal.throwIfAborted();
   const state = stateMove ? await moveState(stateMove) : null;
+  if (stateMove) await moveConfigurationStates(stateMove);
   return {
     ...moved,
     state,
@@ -85,6 +87,25 @@ async function checkedStateMove(sharing: Sharing, to: StoreLocation, isDeployed:
   await assertConditionalWrites(openStore(to, paths));
   await checkStateMove(move);
   return move;
+}
+
+/** Each configuration stack gets a location, and so a lock, of its own below the environment's state. */
+async function moveConfigurationStates(move: StateMove): Promise<void> {
+  const { projectDir, to: parent } = move;
+  for (const { name, stateWith } of configurationStacks(projectDir)) {
+    if (stateWith !== move.name) continue;
+    const to = isOnServer(parent)
+      ? { ...parent, directory: posix.join(parent.directory, name) }
+      : { ...parent, prefix: `${parent.prefix}${name}/` };
+    const present = locationsOf(projectDir).states[name];
+    if (present && objectsAt(present) === objectsAt(to)) continue;
+    if (isOnServer(to)) {
+      const directory = directoryAt(to);
+      await directory.create().finally(() => directory.close());
+    }
+    const file = present ? undefined : join(environmentPaths(projectDir, move.name).home, `${name}.tfstate`);
+    await moveState({ ...move, name, to, file, isDeployed: false });
+  }
 }
 
 const oneHolder = z.object({ custody: z.object({ recipients: z.array(z.string()).length(1) }) });

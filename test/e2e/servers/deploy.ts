@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { tokensOf } from '../../support/configuration/tokens.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
 import { deployResult, type Scenario } from './scenario.js';
@@ -20,7 +21,7 @@ export function firstDeploy(scenario: Scenario): void {
     for (const [server, footprint] of team.footprints) expect(await footprintOf(team.rig, server)).toBe(footprint);
   });
 
-  test("the README's second command needs only SSH, and its last lines give an admin token", async () => {
+  test("the README's second command needs only SSH, and its last lines create an administrator", async () => {
     const { team } = scenario;
     const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
     expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
@@ -29,12 +30,22 @@ export function firstDeploy(scenario: Scenario): void {
     expect(/^Review of .*?^fingerprint /ms.exec(printed)?.[0].split('\n').length, printed).toBeLessThanOrEqual(30);
     await team.logIn(printed);
     expect(printed).toMatch(/only on this workstation.*quorate store move/s);
-    expect(await (await team.admin()).read('auth/token/lookup-self')).toMatchObject({ policies: ['root'] });
-    for (const { address } of team.servers) expect(printed).toContain(`  https://${address}:8200`);
+    for (const { address } of team.servers)
+      expect(printed).toMatch(new RegExp(`  https://${address}:8200\n.* IN  A  ${address}\n`, 's'));
     const status = await team.succeeds(team.lab, 'status');
     expect(status).toMatch(/^prod: healthy, openbao .*, seal peers.*\n.*3 voters/);
+    expect(status).toContain('QRT-NO-ENDPOINT');
     expect(status).toMatch(/^recovery risks: no snapshot copy outside the cluster, store only on this workstation/m);
     expect(await team.succeeds(team.lab, 'env')).toContain(`VAULT_ADDR='https://${team.servers[0].address}:8200'`);
+  });
+
+  test('no root token is left, and her login and the web UI work through SSH', async () => {
+    const { team } = scenario;
+    const tokens = await tokensOf(await team.admin());
+    expect(tokens.map(({ display_name }) => display_name)).toContain('userpass-alice');
+    expect(tokens.flatMap(({ policies }) => policies)).not.toContain('root');
+    const script = 'echo "$TF_VAR_quorate_administrator"; curl -fsS --cacert "$VAULT_CACERT" "$VAULT_ADDR/ui/"';
+    expect(await team.succeeds(team.lab, 'exec', '--', 'sh', '-c', script)).toMatch(/^alice\n.*<title>OpenBao/s);
   });
 
   test('the next deploy has nothing to do, even without the image', async () => {

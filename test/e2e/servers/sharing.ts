@@ -15,6 +15,7 @@ export function sharing(scenario: Scenario): void {
     expect(await losingNothing(team, () => team.share())).toContain('has only one share holder');
     const onJump = (script: string) => team.run(team.jump, `cd ${TEAM_DIRECTORY} && ${script}`);
     expect(await onJump('ls')).toBe('state\nstore');
+    expect(await onJump('grep -rl users/alice .')).toMatch(/^\.\/state\/prod-config\/\S+$/);
     expect(await onJump("grep -rl 'PRIVATE KEY' . | cut -d/ -f2 | sort -u")).toBe('store');
     expect(await onJump('find . -perm /g=rwx')).toContain('./store/');
     expect(await onJump('find . -perm /o=rwx')).toBe('');

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { offerVaultProvider } from '../../support/configuration/provider.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { Newcomer, twoCommands } from '../../support/platforms/hosts/newcomer.js';
 import { makeServers, type Server } from '../../support/platforms/hosts/servers.js';
@@ -22,7 +23,7 @@ describe.runIf(HAS_RIG)('three addresses, an empty directory and the package', {
     newcomer?.leave();
   });
 
-  test("the README's two commands give a healthy cluster, and the deploy's last lines an admin token", async () => {
+  test("the README's two commands give a healthy cluster, and the deploy's last lines an administrator", async () => {
     const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
     expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
     const type = newcomer.workstation('first', servers[0] as Server);
@@ -31,9 +32,11 @@ describe.runIf(HAS_RIG)('three addresses, an empty directory and the package', {
     const deployed = await type(deploy);
     expect(await type('npx quorate status prod')).toMatch(/^prod: healthy, openbao .*, seal peers.*\n.*3 voters/);
 
-    const login = /export VAULT_TOKEN=\$\(.*\)/.exec(deployed)?.[0];
+    const login = /npx quorate login prod --bootstrap/.exec(deployed)?.[0];
     expect(login, deployed).toBeDefined();
-    const used = await type(`${login}\nnpx quorate exec prod -- bao token lookup -format=json`);
-    expect(JSON.parse(used.slice(used.indexOf('{'))).data.policies).toEqual(['root']);
+    offerVaultProvider(await type('echo ~/.local/share'));
+    await type(`echo 'a long password' | ${login} alice password=-`);
+    const used = await type('npx quorate exec prod -- bao token lookup -format=json');
+    expect(JSON.parse(used.slice(used.indexOf('{'))).data.display_name).toBe('userpass-alice');
   });
 });

@@ -23,7 +23,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
   test('leads from an empty cluster to an application that reads its secret', () =>
     reader.page('guides/secrets-and-logins', async () => {
       const [lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
-      expect(await reader.next(/wrote stacks\/configuration\.ts/)).toContain(lines);
+      expect(await reader.next(/Add to the program/)).toContain(lines);
       reader.edit('main.ts', 'app.synth();', `${lines}app.synth();`);
       await reader.next(/lab-config: 14 created/);
 

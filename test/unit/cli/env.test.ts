@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { envCommand } from '../../../src/cli/login.js';
+import { envCommand } from '../../../src/cli/env.js';
 import { bundle } from '../../../src/custody/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';

@@ -126,11 +126,11 @@ describe('with a stack for what is inside the cluster', () => {
     expect(stdout).not.toContain('Add to');
   });
 
-  test('an existing project gets one file, and the lines for its program until it has the stack', async () => {
+  test('an existing project gets the line for its program until it has the stack', async () => {
     await init();
     const main = read('main.ts');
     const { stdout } = await init('.', '--with-configuration');
-    expect(stdout.match(/^wrote .*/gm)).toEqual(['wrote stacks/configuration.ts']);
+    expect(stdout).not.toMatch(/wrote|import/);
     expect(stdout).toContain(CREATED);
     expect(read('main.ts')).toBe(main);
 
@@ -143,6 +143,8 @@ describe('with a stack for what is inside the cluster', () => {
   async function synthesise(props: string) {
     await init('.', '--with-configuration');
     symlinkSync(path.resolve('node_modules'), path.join(dir, 'node_modules'));
+    mkdirSync(path.join(dir, 'stacks/node_modules'));
+    symlinkSync(path.resolve('.'), path.join(dir, 'stacks/node_modules/quorate'));
     write(
       'main.ts',
       `import { App, HttpBackend } from 'cdktf';

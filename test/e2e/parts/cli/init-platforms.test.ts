@@ -69,7 +69,7 @@ test.each(Object.entries(VALUES))(
       writeFileSync(path.join(dir, 'stacks/holders', holder), (await person(holder)).armored);
     const { exitCode, all } = await synthesize();
     expect(exitCode, all).toBe(0);
-    expect(readdirSync(path.join(dir, 'cdktf.out/stacks'))).toEqual(['prod']);
+    expect(readdirSync(path.join(dir, 'cdktf.out/stacks'))).toEqual(['prod', 'prod-config']);
   },
 );
 

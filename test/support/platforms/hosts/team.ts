@@ -1,10 +1,12 @@
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { newSshKeyPair } from '../../../../src/channel/index.js';
 import { acquireEngine, type EngineClient } from '../../../../src/engine/index.js';
 import { NEWEST_TESTED } from '../../../../src/schema/index.js';
+import { offerVaultProvider } from '../../configuration/provider.js';
 import { CountingClient, entryOf, whileCounting } from '../../labs/counting-client.js';
 import { Lab } from '../../labs/lab.js';
 import { LabAccess, MOUNT } from '../../labs/lab-access.js';
@@ -30,7 +32,7 @@ const authorize = (user: string, key: string) =>
   `install -d -o ${user} -m 700 /home/${user}/.ssh; echo '${key}' >> /home/${user}/.ssh/authorized_keys`;
 
 /** Only labs have an admin certificate. */
-class RootAccess extends LabAccess {
+class TokenAccess extends LabAccess {
   constructor(
     lab: Lab,
     private readonly token: string,
@@ -135,18 +137,20 @@ export class Team extends BehindJumpHost {
     return this.healthy(this.servers, `openbao@${this.version}`);
   }
 
-  /** Gets a root token for the test's client with the line that the first deploy printed, and stores the secret `kept`. */
+  /** Creates the administrator alice with the line that the first deploy printed, and stores the secret `kept` as her. */
   async logIn(printed: string): Promise<void> {
-    const login = /export VAULT_TOKEN=\$\(.*\)/.exec(printed)?.[0];
-    expect(login, printed).toBeDefined();
-    const variables = { npm_config_update_notifier: 'false' };
-    const { stdout, stderr } = await this.lab.run('sh', ['-ec', `${login}\necho "$VAULT_TOKEN"`], { variables });
-    expect(stdout, stderr).toMatch(/^(hv)?s\.\S+$/);
-    this.#token = stdout;
+    const words = /`npx quorate (login .*) YOUR-NAME`/.exec(printed)?.[1]?.split(' ') ?? [];
+    expect(words, printed).not.toEqual([]);
+    offerVaultProvider(join(this.lab.home, '.local/share'));
+    const { exitCode, text } = await this.lab.quorate([...words, 'alice', 'password=-'], { input: randomUUID() });
+    expect(exitCode, text).toBe(0);
+    this.#token = readFileSync(join(this.lab.home, '.vault-token'), 'utf8');
+    expect([this.#token, text].map((one) => /\bs\.\w{20}/.test(one))).toEqual([true, false]);
+    this.commit('Add alice');
     // With its own copy of the CA, the client works wherever the store goes.
     const client = this.clone();
     cpSync(this.lab.store, client.store, { recursive: true });
-    this.access = new RootAccess(client, stdout);
+    this.access = new TokenAccess(client, this.#token);
     await this.access.prepareMount(this.servers[0].address);
     await (await this.admin()).kv2(MOUNT).put('kept', { value: 'from the beginning' });
   }

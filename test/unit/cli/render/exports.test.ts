@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { clientVariables, renderExports, renderUnset } from '../../../../src/cli/login.js';
+import { clientVariables, renderExports, renderUnset } from '../../../../src/cli/env.js';
 
 const ADDRESS = 'https://127.96.0.1:8200';
 const AWKWARD = `/home/o'neil/a b/$HOME/\\x/"ca".pem`;

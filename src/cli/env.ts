@@ -1,0 +1,82 @@
+import { type Command, Option } from 'commander';
+import type { ClusterSpec } from '../cluster/index.js';
+import { type Environment, namedEntryOf, publishAuthorities } from '../environment/index.js';
+import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
+import { type EngineName, PORTS } from '../schema/index.js';
+import { deployed } from './day-two.js';
+import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
+
+interface EnvOptions {
+  readonly shell: ShellLanguage;
+  readonly unset: boolean;
+}
+
+/** `quorate env ENV`: prints the variables with which standard clients and libraries find and trust the cluster. */
+export function envCommand(io: CommandIO = processIO): Command {
+  const command = environmentCommand('env')
+    .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
+    .option('--unset', 'print the commands that unset them', false)
+    .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')
+    .action((name: string, options: EnvOptions) =>
+      runCommand(io, EXIT.failed, async () => {
+        const { environment, spec } = await deployed(io.cwd, name);
+        const at = await clientEntry(environment, spec);
+        if (options.unset) {
+          const variables = clientVariables(clientOf(io, spec), at, '');
+          io.print(renderUnset(Object.keys(variables), options.shell));
+          return EXIT.done;
+        }
+        const file = await publishAuthorities(environment);
+        io.print(renderExports(clientVariables(clientOf(io, spec), at, file), options.shell));
+        if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
+        return EXIT.done;
+      }),
+    );
+  return withExitCodes(command, { 0: 'printed', 1: 'not deployed, or its CAs cannot be read' });
+}
+
+/** Where clients reach the cluster, and the name that its certificate has there. */
+export async function clientEntry(environment: Environment, spec: ClusterSpec) {
+  const { host, port, servername } = await namedEntryOf(environment, spec);
+  if (spec.client_tls)
+    return { address: spec.client_tls.url ?? `https://${host}:${spec.port ?? PORTS.api}`, servername };
+  return { address: `https://${host}:${port}`, servername };
+}
+
+const SHELLS = ['sh', 'fish'] as const;
+type ShellLanguage = (typeof SHELLS)[number];
+
+/** Environment variables for a standard client; OpenBao's client reads `BAO_…` as well as `VAULT_…`. */
+export function clientVariables(
+  engine: EngineName,
+  { address, servername }: { readonly address: string; readonly servername?: string | undefined },
+  caFile: string,
+): Record<string, string> {
+  const variables = { ADDR: address, CACERT: caFile, ...(servername && { TLS_SERVER_NAME: servername }) };
+  const prefixes = engine === 'openbao' ? ['VAULT', 'BAO'] : ['VAULT'];
+  return Object.fromEntries(
+    prefixes.flatMap((prefix) => Object.entries(variables).map(([name, value]) => [`${prefix}_${name}`, value])),
+  );
+}
+
+/** `bao` prefers its own variables: those of an earlier cluster would send it there, with the token of this one. */
+function clientOf({ env }: CommandIO, { engine }: ClusterSpec): ClusterSpec['engine']['name'] {
+  return env['BAO_ADDR'] || env['BAO_CACERT'] ? 'openbao' : engine.name;
+}
+
+/** One export command per line. */
+export function renderExports(variables: Readonly<Record<string, string>>, shell: ShellLanguage): string {
+  const lines = Object.entries(variables).map(([name, value]) =>
+    shell === 'fish' ? `set -gx ${name} ${fishQuoted(value)}` : `export ${name}=${quotedWord(value)}`,
+  );
+  return lines.join('\n');
+}
+
+/** One unset command per line. */
+export function renderUnset(names: readonly string[], shell: ShellLanguage): string {
+  return names.map((name) => (shell === 'fish' ? `set -e ${name}` : `unset ${name}`)).join('\n');
+}
+
+function fishQuoted(value: string): string {
+  return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
+}

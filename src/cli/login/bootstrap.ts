@@ -1,0 +1,154 @@
+// From key shares to named administrators. Terraform creates them; only their passwords are written here.
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import { findProjectDir } from '../../environment/index.js';
+import { textOf } from '../../lib/index.js';
+import { ADMINISTRATORS, administratorNames, administratorsFile, onCode, QuorateError } from '../../schema/index.js';
+import { applyPlan, LinesView } from '../../terraform/apply.js';
+import { administratorsStack } from '../../terraform/configuration-stacks.js';
+import { planStack } from '../../terraform/stack-plan.js';
+import { synthesise } from '../../terraform/synthesis.js';
+import { ownShare } from '../keys/decrypt.js';
+import { holdingOf } from '../keys/recipes.js';
+import { ownInput, personalShare, pipedShares } from '../unseal/read-share.js';
+import { clientLogin, ownerOf } from './own-token.js';
+import { newPasswords, writePassword } from './passwords.js';
+import type { Session } from './session.js';
+import { TemporaryRoot } from './temporary-root.js';
+
+const GUIDE = 'node_modules/quorate/docs/guides/administrators.md';
+/** The users depend on everything else that their logins need. */
+const USERS = `vault_generic_endpoint.${ADMINISTRATORS.resource}`;
+
+const planned = z.object({
+  resource_changes: z
+    .array(z.object({ address: z.string(), change: z.object({ actions: z.array(z.string()) }) }))
+    .default([]),
+});
+
+/**
+ * Creates administrators, or gives them new passwords, and logs the first one in. Can be repeated.
+ *
+ * @param source of the passwords; without it, the terminal asks
+ * @throws QuorateError `QRT-ADMINISTRATORS`, `QRT-PASSWORD`, and the errors of shares and of planning
+ */
+export async function bootstrap(session: Session, users: readonly string[], source?: string): Promise<void> {
+  const { io, name, environment, spec, env } = session;
+  const stack = await stackOf(session);
+  // Nobody should give a share for a cluster that this workstation cannot use.
+  await session.client.health();
+  const temporary = new TemporaryRoot(session);
+  const exported = env['VAULT_TOKEN'] || env['BAO_TOKEN'];
+  const found = (await temporary.find()) ?? ((await ownerOf(session, exported))?.isRoot ? exported : undefined);
+  const { threshold, keyFile } = await holdingOf(env, environment, spec);
+  const share = found ? null : await shareOf(session, keyFile !== undefined, source === '-');
+  // Of several holders, only the last one is asked.
+  const known = source !== undefined || threshold === 1 ? await newPasswords(io, users, source) : undefined;
+  const root = found ?? (await temporary.generate(share));
+  if (root === undefined) return;
+
+  let token: string;
+  try {
+    const passwords = known ?? (await newPasswords(io, users, source));
+    await addToList(session, users);
+    await deployUsers(session, stack, users, root);
+    token = await verifiedLogin(session, passwords, root);
+  } catch (error) {
+    if (root !== exported)
+      io.note(`A root token stays in ${temporary.file} for up to an hour: until then, a repeat needs no shares.`);
+    throw error;
+  }
+  // Applications may use children of the caller's own token, which would be revoked with it.
+  if (root === exported) io.note('Your root token is no longer needed: `vault token revoke -self`, then unset it.');
+  else await temporary.discard(root).then(() => io.note('The root token is revoked.'));
+  await clientLogin(session, ['-no-print', '-'], token);
+  io.note(`You are logged in to ${name} as ${users[0]}. Commit ${administratorsFile(name)}.
+
+Next (${GUIDE}):
+  npx quorate exec ${name} -- npx quorate deploy ${stack}${spec.settings.ui ? `\n  npx quorate connect ${name}    # the web UI` : ''}`);
+}
+
+async function stackOf({ io, name }: Session): Promise<string> {
+  const find = () => administratorsStack(findProjectDir(io.cwd), name);
+  const stack = find() ?? (await synthesise(io.cwd, name, io).then(find));
+  if (stack !== undefined) return stack;
+  throw failure(`no stack declares the administrators of ${name}`, `Add one: ${GUIDE}#add-the-stack-to-a-project.`);
+}
+
+/** A piped share comes before the one for this workstation's key: several holders may sit at one workstation. */
+async function shareOf(session: Session, hasKey: boolean, isInputTaken: boolean): Promise<string | null> {
+  const { io, name, environment, spec } = session;
+  if (hasKey) {
+    const [piped] = isInputTaken || process.stdin.isTTY ? [] : await pipedShares(ownInput);
+    return piped ?? (await ownShare(io, name));
+  }
+  if (isInputTaken && spec.custody.type !== 'lab')
+    throw new QuorateError('QRT-PASSWORD', 'standard input is needed for your share', 'Use password=@FILE.');
+  return await personalShare(environment, spec, ownInput);
+}
+
+async function addToList({ io, name }: Session, users: readonly string[]): Promise<void> {
+  const file = join(findProjectDir(io.cwd), administratorsFile(name));
+  const header = `# Administrators of ${name}, one per line: ${GUIDE}`;
+  const text = await readFile(file).then(textOf, onCode(header, 'ENOENT'));
+  const missing = users.filter((user) => !administratorNames(text).includes(user));
+  if (missing.length === 0) return;
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, [text.trimEnd(), ...missing, ''].join(text.includes('\r\n') ? '\r\n' : '\n'));
+}
+
+/** Applies only the administrators. The rest of the stack waits for a reviewed deploy under a person's name. */
+async function deployUsers({ io, name, env }: Session, stack: string, users: readonly string[], root: string) {
+  io.note(`Deploying the administrators of ${stack}`);
+  const before = process.env;
+  process.env = { ...env, VAULT_TOKEN: root };
+  try {
+    const plan = await planStack(stack, { ...io, targets: [USERS] });
+    try {
+      const again = 'Correct the cause, and run the command again.';
+      if (plan.complaint !== null) throw failure(plan.complaint, again);
+      assertOnlyAdds(plan.json, name, users);
+      const applied = await applyPlan(plan, new LinesView(io.note), () => undefined);
+      if (!applied.succeeded) throw failure(`${stack} failed:\n${applied.errors.join('\n') || applied.log}`, again);
+    } finally {
+      plan.dispose();
+    }
+  } finally {
+    process.env = before;
+  }
+}
+
+function assertOnlyAdds(plan: unknown, name: string, users: readonly string[]): void {
+  const changes = planned.parse(plan).resource_changes;
+  const missing = users.find((user) => !changes.some(({ address }) => address === `${USERS}["${user}"]`));
+  if (missing)
+    throw failure(`the stack does not list ${missing}`, `Give it \`administrators: administratorsOf('${name}')\`.`);
+  const deleted = changes.find(({ change }) => change.actions.includes('delete'));
+  if (!deleted) return;
+  throw failure(
+    `the stack would destroy ${deleted.address} without a review`,
+    `List all current administrators in ${administratorsFile(name)}, and remove them with a deploy afterwards.`,
+  );
+}
+
+/** Sets each password and logs in with it. Returns the token of the first user. */
+async function verifiedLogin(session: Session, passwords: ReadonlyMap<string, string>, root: string): Promise<string> {
+  const { client, io } = session;
+  let first = '';
+  for (const [user, password] of passwords) {
+    await writePassword(client.withToken(root), user, password);
+    const { auth } = await client.write(`auth/${ADMINISTRATORS.mount}/login/${user}`, { password });
+    const token = z.string().parse(auth?.['client_token']);
+    // Only a token with sudo may read this.
+    await client.withToken(token).read('sys/audit');
+    io.note(`The login of ${user} works.`);
+    if (first) await client.withToken(token).token.revokeSelf();
+    first ||= token;
+  }
+  return first;
+}
+
+function failure(message: string, fix: string): QuorateError {
+  return new QuorateError('QRT-ADMINISTRATORS', message, fix);
+}

@@ -1,0 +1,97 @@
+import * as z from 'zod';
+import { findProjectDir } from '../../environment/index.js';
+import { ADMINISTRATORS, administratorsFile, QuorateError } from '../../schema/index.js';
+import { administratorsStack } from '../../terraform/configuration-stacks.js';
+import { ask } from '../confirm.js';
+import { bootstrapRecipe, holdingOf, rootTokenRecipe } from '../keys/recipes.js';
+import { clientLogin, ownerOf, ownToken } from './own-token.js';
+import { newPasswords, passwordsFrom, writePassword } from './passwords.js';
+import type { Session } from './session.js';
+
+/** The options of `vault login`. */
+export interface LoginOptions {
+  readonly method?: string;
+  readonly path?: string;
+  readonly store: boolean;
+  readonly print: boolean;
+  readonly tokenOnly: boolean;
+}
+
+/** The `KEY=VALUE` arguments of an auth method. */
+export type LoginParameters = Readonly<Record<string, string>>;
+
+const visibleMounts = z.object({ auth: z.record(z.string(), z.object({ type: z.string() })) });
+const WITH_USERNAME = ['userpass', 'ldap'];
+
+/** Logs a person in. A terminal displays the token only if it is not stored. */
+export async function personalLogin(session: Session, options: LoginOptions, given: LoginParameters): Promise<void> {
+  const { io, name } = session;
+  const { method, path } = options.method ? options : await offeredMethod(session, options.path, given);
+  const parameters = { ...given };
+  if (method === 'userpass') parameters['username'] ??= await askUsername(name);
+  // The client would take a line break for a part of the password.
+  const [password] = given['password'] === undefined ? [] : await passwordsFrom(io, given['password']);
+  if (password !== undefined) parameters['password'] = '-';
+  const stores = options.store && !options.tokenOnly;
+  const output = stores ? (options.print && !io.interactive ? '-field=token' : '-no-print') : '-token-only';
+  const pairs = Object.entries(parameters).map(([key, value]) => `${key}=${value}`);
+  await clientLogin(session, [`-method=${method}`, ...(path ? [`-path=${path}`] : []), output, ...pairs], password);
+  if (stores) io.note(`Logged in to ${name}. \`quorate exec\`, \`vault\` and \`bao\` use the stored token.`);
+}
+
+/** One of the auth methods that the web UI's login page offers: OIDC, unless there is a user name. */
+async function offeredMethod(session: Session, wanted: string | undefined, { username }: LoginParameters) {
+  const { auth } = visibleMounts.parse(await session.client.read('sys/internal/ui/mounts'));
+  const offered = Object.entries(auth)
+    .map(([path, { type }]) => ({ method: type, path }))
+    .filter(({ path }) => wanted === undefined || [wanted, `${wanted}/`].includes(path));
+  const preferred = username === undefined ? ['oidc', ...WITH_USERNAME] : WITH_USERNAME;
+  const [found] = preferred.flatMap((type) => offered.filter(({ method }) => method === type));
+  if (found) return found;
+  const { io, name, environment, spec } = session;
+  const holding = await holdingOf(io.env, environment, spec);
+  const [title, recipe] = administratorsStack(findProjectDir(io.cwd), name)
+    ? ['Create the first administrators:', bootstrapRecipe]
+    : ['The first admin token is a root token, generated from the key shares:', rootTokenRecipe];
+  throw new QuorateError(
+    'QRT-ROLE',
+    `${name} has no admin login that it lists${wanted ? ` at ${wanted}` : ''}`,
+    [
+      title,
+      ...recipe(name, holding).map((line) => `  ${line}`),
+      "For an auth method that exists, add --method; for one of Quorate's own roles, --role.",
+    ].join('\n'),
+  );
+}
+
+async function askUsername(name: string): Promise<string> {
+  const answer = process.stdin.isTTY ? await ask('Username: ') : null;
+  if (answer) return answer;
+  throw new QuorateError(
+    'QRT-LOGIN-FAILED',
+    'no user name was given',
+    `Run \`npx quorate login ${name} username=NAME\`.`,
+  );
+}
+
+/** Sets the passwords of users with the caller's own login. @throws QuorateError `QRT-LOGIN-FAILED`, `QRT-PASSWORD` */
+export async function setPasswords(session: Session, users: readonly string[], source?: string): Promise<void> {
+  const { io, name } = session;
+  const { token } = await ownToken(session);
+  const owner = await ownerOf(session, token);
+  if (!owner?.isAdministrator && !owner?.isRoot) {
+    const fix = `Run \`npx quorate login ${name}\` first.`;
+    throw new QuorateError('QRT-LOGIN-FAILED', `you are not logged in to ${name} as an administrator`, fix);
+  }
+  const client = session.client.withToken(token);
+  const existing = await client.list(`auth/${ADMINISTRATORS.mount}/users`);
+  const unknown = users.find((user) => !existing.includes(user));
+  if (unknown) {
+    const fix = `Add the name to ${administratorsFile(name)}, and deploy the configuration stack.`;
+    throw new QuorateError('QRT-PASSWORD', `${name} has no user ${unknown}`, fix);
+  }
+  for (const [user, password] of await newPasswords(io, users, source)) {
+    await writePassword(client, user, password);
+    io.note(`The password of ${user} is set.`);
+  }
+}

@@ -1,0 +1,41 @@
+import * as z from 'zod';
+import { ADMINISTRATORS, hasCode } from '../schema/index.js';
+import { lastConfigurations } from './synthesis.js';
+
+const configurationStack = z.looseObject({
+  '//': z.object({ metadata: z.object({ stackName: z.string() }) }),
+  variable: z.looseObject({
+    quorate_environment: z.object({ validation: z.array(z.object({ condition: z.string() })) }),
+  }),
+  locals: z.object({ quorate_state_with: z.string().optional() }).optional(),
+});
+
+/** The configuration stacks of the project's last synthesis; none if there was none. */
+export function configurationStacks(root: string) {
+  return synthesized(root)
+    .flatMap((stack) => configurationStack.safeParse(stack).data ?? [])
+    .map((configuration) => ({
+      name: configuration['//'].metadata.stackName,
+      environment: /"(.+)"/.exec(configuration.variable.quorate_environment.validation[0]?.condition ?? '')?.[1],
+      /** Original name of the environment whose state takes this stack's along when it moves. */
+      stateWith: configuration.locals?.quorate_state_with,
+      configuration,
+    }));
+}
+
+/** Name of the stack that declares an environment's administrators. */
+export function administratorsStack(root: string, environment: string): string | undefined {
+  return configurationStacks(root).find(
+    (stack) => stack.environment === environment && ADMINISTRATORS.variable in stack.configuration.variable,
+  )?.name;
+}
+
+function synthesized(root: string): readonly unknown[] {
+  try {
+    return lastConfigurations(root);
+  } catch (error) {
+    // Stacks may have been synthesized as HCL.
+    if (error instanceof SyntaxError || hasCode(error, 'ENOENT', 'QRT-PROJECT')) return [];
+    throw error;
+  }
+}
