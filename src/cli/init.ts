@@ -63,7 +63,8 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const target = await targetOf(io, options, manager.run);
   const isProject = exists('cdktf.json');
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
-  const version = writesStack ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
+  const hasCluster = target?.parts.engine !== undefined;
+  const version = writesStack && !hasCluster ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
   const files = { ...(isEmpty && { 'package.json': NEW_PACKAGE.text }), ...projectFiles(style, version, target) };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
@@ -78,7 +79,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   ];
   if (!options.yes && !(await isConfirmed(io, changes))) return EXIT.failed;
   const packages = [...(needsQuorate ? [await ownSpec(io)] : []), ...specs];
-  const key = target?.generatesKey ? await generateOperatorKey(io, manager.run) : undefined;
+  const key = target?.generatesKey ? await generateOperatorKey(io, manager.run, hasCluster) : undefined;
   for (const [name, text] of [...missing, ...(key ? [key.file] : [])]) {
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
     writeFileSync(join(cwd, name), text, { flag: 'wx' });

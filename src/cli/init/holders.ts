@@ -81,18 +81,26 @@ export async function askForHolders(io: CommandIO): Promise<Holders> {
 }
 
 /** Generates the operator's key. Returns the project's file of the public key, and what to tell about the private one. */
-export async function generateOperatorKey({ env }: CommandIO, run: string) {
+export async function generateOperatorKey({ env }: CommandIO, run: string, hasCluster: boolean) {
   const { file, publicKey } = await createPersonalKey(env, who());
+  const untilRekey = [
+    '\nKeep the key shares of the running cluster: they stay valid until `quorate keys rekey` replaces them.',
+    'You alone would hold the new ones. Back up your private key, which has no passphrase:',
+    `  ${file}`,
+  ];
   return {
     file: [`${HOLDERS}/operator.asc`, publicKey] as const,
-    notice: [
-      '\nYou alone hold the key shares. Your private key, which has no passphrase, is',
-      `  ${file}`,
-      'Back it up: without it you cannot generate an admin token or restore a backup.',
-      `To add holders later, put their public keys into ${HOLDERS}, deploy, and run`,
-      `  ${run} quorate keys decrypt prod | ${run} quorate keys rekey prod`,
-      'See node_modules/quorate/docs/guides/share-holders.md.',
-    ].join('\n'),
+    notice: (hasCluster
+      ? untilRekey
+      : [
+          '\nYou alone hold the key shares. Your private key, which has no passphrase, is',
+          `  ${file}`,
+          'Back it up: without it you cannot generate an admin token or restore a backup.',
+          `To add holders later, put their public keys into ${HOLDERS}, deploy, and run`,
+          `  ${run} quorate keys decrypt prod | ${run} quorate keys rekey prod`,
+          'See node_modules/quorate/docs/guides/share-holders.md.',
+        ]
+    ).join('\n'),
   };
 }
 

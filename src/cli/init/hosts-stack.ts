@@ -54,6 +54,7 @@ export async function hostsStack(
         : 'Deploy it with `npx quorate deploy prod`.',
     ],
     match,
+    engine: match?.engine,
     constants: `/** The servers, as \`ssh\` reaches them. A deploy accepts no other host key than \`hostKey\`. */
 const SERVERS = [
 ${indented(servers.map((server, at) => entryOf(server, match?.hosts[at])).join('\n'), 2)}

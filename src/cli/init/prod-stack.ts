@@ -15,6 +15,8 @@ export interface ProdParts {
   readonly blanks?: Readonly<Record<string, string>>;
   /** Class and statements of the backend. @default a state file in the environment's directory */
   readonly backend?: readonly [name: string, statements: string];
+  /** That of an existing cluster. @default OpenBao, in the version for new stacks */
+  readonly engine?: string | undefined;
   /** Properties of the cluster: its platform, and whatever depends on that. */
   readonly properties: string;
   /** Whether the nodes unseal each other. @default false: the platform has a key service */
@@ -48,7 +50,7 @@ export function prodStack(version: string, parts: ProdParts): string {
   const { summary, imports, constants, blanks, backend: [backend, statements] = LOCAL_BACKEND, peerSeal } = parts;
   const { hourly, daily, weekly } = DEFAULT_RETENTION;
   const cluster = `// To upgrade, run \`npx quorate upgrade prod\` and deploy.
-engine: Engine.openbao('${version}'),
+engine: ${parts.engine ?? `Engine.openbao('${version}')`},
 ${parts.properties}
 nodes: ${parts.nodes},
 ${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of them generate a root token or open a backup.
@@ -63,9 +65,10 @@ const cluster = new HaCluster(this, 'vault', {
 ${indented(cluster, 2)}
 });
 new TerraformOutput(this, 'address', { value: cluster.url });`;
+  const used = (name: string) => (new RegExp(`^\\w+: ${name}\\.`, 'm').test(cluster) ? `${name}, ` : '');
   return `import { ${backend}, TerraformOutput, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
-import { Custody, Engine, HaCluster, ${parts.properties.includes('Platform.') ? 'Platform, ' : ''}${peerSeal ? 'Seal, ' : ''}Snapshots, shareHolders } from 'quorate';
+import { ${used('Certificate')}Custody, Engine, HaCluster, ${used('Platform')}${used('Seal')}Snapshots, shareHolders } from 'quorate';
 ${imports ? `${imports}\n` : ''}
 ${constants ? `${constants}\n\n` : ''}${blanks ? blanksOf(blanks) : ''}/**
  * Public PGP keys of the share holders, one file per person. To change them after the first deploy, see

@@ -7,7 +7,7 @@ import { askForHolders, knownHolders } from './holders.js';
 import { parseHosts } from './host-list.js';
 import { hostsStack } from './hosts-stack.js';
 import { type Production, TEMPLATES } from './platform-stacks.js';
-import { HOLDERS, prodStack } from './prod-stack.js';
+import { HOLDERS } from './prod-stack.js';
 import { inspectServers } from './servers.js';
 import { sourceOf } from './source.js';
 
@@ -67,15 +67,7 @@ async function onServers(io: CommandIO, list: string, yes: boolean, run: string)
     match || own ? [...(match?.todo ?? []), `${run} quorate adopt prod --in-place`] : [`${run} quorate deploy prod`];
   return {
     parts: { ...parts, threshold, ...(own && !match && { engine: `Engine.${own.name}(${sourceOf(own.version)})` }) },
-    files: {
-      ...files,
-      ...match?.files,
-      ...(match && {
-        'stacks/prod.ts': prodStack('', { ...parts, threshold })
-          .replace("Engine.openbao('')", () => match.engine)
-          .replace('{ Custody,', '{ Certificate, Seal, Custody,'),
-      }),
-    },
+    files: { ...files, ...match?.files },
     generatesKey: onlyOperator,
     next: [...(match?.report ?? []), '\nNext:', ...steps.map((step) => `  ${step}`)].join('\n'),
   };

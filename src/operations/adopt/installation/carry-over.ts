@@ -133,7 +133,7 @@ function clusterOf({ settings, process: { env } }: Pick<Discovery, 'settings' | 
   const cluster = {
     // The engines' default is 5.
     performanceMultiplier: Math.min(10, Number(settings.get('storage.raft.performance_multiplier')) || 5),
-    ...(isTrue(settings.get('ui')) && { ui: true }),
+    ui: isTrue(settings.get('ui')),
     ...(!isTrue(settings.get('disable_standby_reads') ?? 'true') && { standbyReads: true }),
     ...(maxEntrySize && { maxEntrySize }),
     ...(proxy && { proxy }),
