@@ -75,7 +75,7 @@ const EVERYBODYS = ['lib', 'schema', 'protocol'];
 
 /** Which other operations each may build on, in addition to `job`. */
 const OPERATIONS = {
-  adopt: ['failover', 'restore'],
+  adopt: ['deploy', 'failover', 'rehearse', 'restore'],
   backup: ['adopt', 'drills', 'keys'],
   compact: ['heal', 'status'],
   deploy: ['certificates', 'measure'],

@@ -119,6 +119,7 @@ export async function streamOver(child: ChildProcessWithoutNullStreams): Promise
   });
   // Duplex.from() would drop what is still unread when the script exits and its input closes.
   const stream = new Duplex({
+    allowHalfOpen: false,
     read: () => void child.stdout.resume(),
     write: (part, _, done) => void child.stdin.write(part, () => done()),
     destroy: (error, done) => {

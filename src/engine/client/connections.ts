@@ -52,7 +52,7 @@ export class Connections implements EngineWire {
     this.#connectMs = CONNECT_MS * slowness;
     this.#isPlain = origin.startsWith('http:');
     this.#agent = this.#isPlain
-      ? plainAgentOf(dial)
+      ? plainAgentOf(dial, { keepAlive: dial !== undefined })
       : agentOf(tls, dial, {
           keepAlive: true,
           timeout: IDLE_MS,
@@ -92,12 +92,16 @@ function failure(code: string, message: string): Error {
 }
 
 /** Like {@link agentOf}, without TLS. */
-export function plainAgentOf(dial: Dial | undefined): PlainAgent {
-  const agent = new PlainAgent();
+export function plainAgentOf(dial: Dial | undefined, options: AgentOptions = {}): PlainAgent {
+  const agent = new PlainAgent(options);
   if (dial === undefined) return agent;
+  // An agent calls these on a connection that it keeps.
+  const ofSocket = Object.fromEntries(
+    ['setKeepAlive', 'setTimeout', 'ref', 'unref'].map((name) => [name, () => undefined]),
+  );
   agent.createConnection = (_, tell) =>
     void dial().then(
-      (socket) => tell?.(null, socket),
+      (stream) => tell?.(null, stream instanceof Socket ? stream : Object.assign(stream, ofSocket)),
       (error: Error) => tell?.(error, undefined as never),
     );
   return agent;

@@ -3,12 +3,13 @@ import {
   type JobContext,
   membersOf,
   readPlanContext,
+  runtimeConfigurationOf,
   SNAPSHOT_MS,
   setUp,
   untilIntact,
 } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
@@ -150,7 +151,7 @@ async function taken(ctx: RunContext, { cluster, joining }: AdoptionContext): Pr
   return await ctx.access.snapshots.keep(archive, {
     cluster_id: joining.clusterId,
     engine: ctx.spec.engine,
-    seal: { type: 'shamir', key: `shares of ${joining.clusterId}` },
+    seal: sealKeyOf(runtimeConfigurationOf(ctx.spec).seal, joining.clusterId),
     taken_by: who(),
     kind: 'manual',
     reason: 'before it was taken over',

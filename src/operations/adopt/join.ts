@@ -1,4 +1,5 @@
 import { type JobContext, type JoiningRecord, membersOf, OpStateStore } from '../../cluster/index.js';
+import { engineCapabilities } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -59,9 +60,10 @@ export function joinOutsideJob(
       return shares;
     };
     const adoption: AdoptionContext = { cluster, joining };
+    const needsBridge = engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await view.engine.audit.list());
     const steps: JobStep[] = [
       ...(known === null ? [recording(joining)] : []),
-      ...(opensAnywhere(await view.engine.audit.list()) ? [] : [addingAudit(adoption)]),
+      ...(needsBridge ? [addingAudit(adoption)] : []),
       ...left.map(
         (node): JobStep => ({
           step: { type: 'join-foreign-cluster', node, cluster: clusterId },

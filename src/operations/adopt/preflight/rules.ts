@@ -69,7 +69,7 @@ export function stackObstacles(stack: PlannedStack, { installation, settings, se
   ]);
 }
 
-/** Whether the Raft members are exactly the installations, and every new node can reach one. */
+/** Whether the Raft members are exactly the installations, and the nodes can reach them. */
 export function memberObstacles(servers: readonly Surveyed[], members: readonly RaftServer[]): Obstacle[] {
   const ids = servers.flatMap(({ found }) => found?.installation.nodeId ?? []);
   const unlisted = members.filter(({ id }) => !ids.includes(id));
@@ -103,11 +103,6 @@ export function memberObstacles(servers: readonly Surveyed[], members: readonly 
       elsewhere.length > 0,
       `its members ${named(elsewhere)} use other addresses than the nodes would`,
       'Set `privateAddress` of each host to the address of its member.',
-    ],
-    [
-      servers.some(({ found }) => !found) && !servers.some(({ found }) => found?.installation.isRemote),
-      'it listens only on loopback, so the nodes of the empty servers cannot join it',
-      'List only the servers that run it. Add the others after the takeover.',
     ],
   ]);
 }
