@@ -24,7 +24,7 @@ export function afterTakeover(name: string, record: InPlaceRecord): string[] {
       ({ raftPath }) =>
         `  sudo sh -c ${quotedWord(`cd "$0" && rm -rf vault.db raft ${OUTDATED_DATA}-*`)} ${quotedWord(raftPath)}`,
     ),
-    `Then delete ${distinct(record, ({ binary, configPaths }) => [binary, ...configPaths]).join(', ')}. Keep the certificate, key and audit files that the stack names.`,
+    `Then uninstall its package or binary, and delete ${distinct(record, ({ configPaths }) => configPaths).join(', ')}. Keep the certificate, key and audit files that the stack names.`,
   ];
 }
 

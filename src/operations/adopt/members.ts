@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { AgentClient } from '../../channel/index.js';
 import { addressOf, awaitOpenRequests, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -37,6 +38,8 @@ const LOADING_MS = 10_000;
 export const ARRIVAL_MS = 15 * 60_000;
 /** Autopilot gives votes at most this late: the stabilization time and two rounds of engines that nobody tuned. */
 const VOTES_MS = 3 * 60_000;
+/** Health code of a Vault that has concluded that it was removed. A slow joiner can, while it replays the log. */
+export const REMOVED = 530;
 /** Entries that a node may be behind, or this part of the log. */
 const SLACK = { entries: 100, share: 0.01 };
 /** A former leader stays for so long, because clients that it redirected repeat their requests there. */
@@ -55,9 +58,10 @@ export async function bringIn(
   const non_voter = votesLast(ctx);
   const view = non_voter ? await adoption.cluster.observe(ctx, adoption.joining) : await held(ctx, adoption);
   const agent = await ctx.access.platform.agent(node);
-  const isMember = view.members.some(({ id }) => id === node);
+  const { has_data, health_code } = (await agent.status()).engine;
+  const isMember = view.members.some(({ id }) => id === node) && health_code !== REMOVED;
   if (!isMember) {
-    if ((await agent.status()).engine.has_data) {
+    if (has_data) {
       // Its engine may have become a member since, while it ended what an interrupted run had asked of it.
       await agent.wipe();
       await view.engine.raft.removePeer(node);
@@ -95,10 +99,17 @@ async function held(ctx: RunContext, adoption: AdoptionContext): Promise<MixedVi
   return view;
 }
 
+async function joinerState(agent: AgentClient, node: string) {
+  const { engine } = await agent.status();
+  if (engine.health_code === REMOVED)
+    throw notReached(`${node} shut down while it replayed the log, and has to join again`);
+  return engine;
+}
+
 /** Gives the shares to a node that does not unseal by itself within this time. */
 async function unseal({ access, signal }: RunContext, node: string, shares: readonly string[], deadlineMs: number) {
   const agent = await access.platform.agent(node);
-  const isOpen = async () => ((await agent.status()).engine.sealed === false ? true : undefined);
+  const isOpen = async () => ((await joinerState(agent, node)).sealed === false ? true : undefined);
   if (await waitUntil(isOpen, { deadlineMs, intervalMs: 200, signal })) return;
   for (const key of shares) await agent.unseal({ key });
   if (await waitUntil(isOpen, { deadlineMs: ARRIVAL_MS, intervalMs: 200, signal })) return;
@@ -113,7 +124,7 @@ async function prove(ctx: RunContext, adoption: AdoptionContext, node: string): 
   let last = 'it was not asked';
   const proof = async () => {
     const { appliedIndex } = await adoption.cluster.observe(ctx, adoption.joining);
-    const behind = appliedIndex - ((await agent.status()).engine.applied_index ?? 0);
+    const behind = appliedIndex - ((await joinerState(agent, node)).applied_index ?? 0);
     last = `it is ${behind} entries behind the leader`;
     if (behind > Math.max(SLACK.entries, SLACK.share * appliedIndex)) return undefined;
     try {

@@ -8,20 +8,18 @@ import {
   problemError,
   takeoverProblem,
 } from '../../../cluster/index.js';
-import { bundle, policyDocuments } from '../../../custody/index.js';
-import { AUDIT_DEVICE, EngineError, engineCapabilities } from '../../../engine/index.js';
-import { waitUntil } from '../../../lib/index.js';
-import { CERTIFICATE_MOUNT, hostPortOf, QuorateError, RENEWAL_MOUNT } from '../../../schema/index.js';
+import { policyDocuments } from '../../../custody/index.js';
+import { AUDIT_DEVICE, EngineUnreachable, engineCapabilities } from '../../../engine/index.js';
+import { CERTIFICATE_MOUNT, QuorateError, RENEWAL_MOUNT } from '../../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../../job/job.js';
 import { opensAnywhere } from '../compatibility.js';
 import { addingAudit, joiningRecord, type MixedReport, recording, reportOf, restoreSettings } from '../join.js';
 import { wiping } from '../leave.js';
-import { type AdoptionContext, ARRIVAL_MS, awaitVotes, type RunContext } from '../members.js';
+import { type AdoptionContext, awaitVotes, type RunContext } from '../members.js';
 import { leavingOrder, type MixedCluster, type MixedView, tokenRefused, votesAfter } from '../mixed-cluster.js';
 import { type OldServer, THROUGH_SSH } from './old-server.js';
 import { handBackServer } from './port-handover.js';
-
-const START_MS = 60_000;
+import { rejoin } from './rejoin.js';
 
 /**
  * Returns the cluster with its current data to the old installation, during or after a takeover. The old units join it
@@ -110,66 +108,25 @@ function assertUnchanged({ engine, seal }: ClusterSpec, record: InPlaceRecord, f
   );
 }
 
-/** The old installations that are not unsealed members. */
-async function stoppedOf({ oldServers }: MixedCluster, { members }: MixedView): Promise<OldServer[]> {
-  const answers = await Promise.all(oldServers.map(({ engine }) => engine.sealStatus().catch(() => null)));
-  return oldServers.filter(
-    ({ record }, index) => answers[index]?.sealed !== false || members.every(({ id }) => id !== record.nodeId),
-  );
+/** The old installations that are not unsealed members with the current data. */
+async function stoppedOf({ oldServers }: MixedCluster, { members, appliedIndex }: MixedView): Promise<OldServer[]> {
+  const isCurrent = async ({ engine, record }: OldServer) => {
+    const member = members.find(({ id }) => id === record.nodeId);
+    if (member === undefined) return false;
+    // A healthy voter is never restarted because it was slow to answer.
+    const status = await engine.sealStatus().catch((error: unknown) => {
+      if (member.healthy && error instanceof EngineUnreachable && error.kind === 'timeout') throw error;
+    });
+    if (status?.sealed !== false) return false;
+    return member.voter || ((await engine.leader()).raft_applied_index ?? 0) >= appliedIndex;
+  };
+  const current = await Promise.all(oldServers.map(isCurrent));
+  return oldServers.filter((_, index) => !current[index]);
 }
 
 /** The old installation cannot open Quorate's audit device, which may be the only one. */
 async function needsBridge({ spec }: JobContext, { engine }: MixedView): Promise<boolean> {
   return engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await engine.audit.list());
-}
-
-async function rejoin(
-  ctx: RunContext,
-  { cluster, joining }: AdoptionContext,
-  old: OldServer,
-  shares: readonly string[],
-) {
-  const { engine, node, record } = old;
-  const until = async <T>(what: string, deadlineMs: number, probe: () => Promise<T | undefined>): Promise<T> => {
-    const found = await waitUntil(() => probe().catch(() => undefined), {
-      deadlineMs,
-      intervalMs: 300,
-      signal: ctx.signal,
-    });
-    if (found !== undefined) return found;
-    throw new QuorateError(
-      'QRT-NOT-REACHED',
-      `${record.unit} on ${old.host.address} did not ${what} within ${deadlineMs / 60_000} min`,
-      `Check \`journalctl -u ${record.unit}\` there, then run the same command again. The nodes still serve the clients.`,
-    );
-  };
-  // It may be completing the join of an interrupted run, and must not lose its data as a member.
-  await old.stopAndMask();
-  const { members } = await cluster.observe(ctx, joining);
-  await old.start({ empty: members.every(({ id }) => id !== record.nodeId) });
-  const request = {
-    leader_api_addr: `https://${hostPortOf(node.address, 'api')}`,
-    leader_tls_servername: node.id,
-    leader_ca_cert: bundle((await ctx.access.signer.authorities()).server),
-  };
-  // Its own `retry_join` may be faster.
-  await until(
-    'join',
-    START_MS,
-    async () => (await engine.sealStatus()).initialized || (await engine.raft.join(request)) || undefined,
-  );
-  for (const key of shares) await engine.unseal({ key }).catch((cause: unknown) => rejected(old, cause));
-  await until('unseal', ARRIVAL_MS, async () => ((await engine.sealStatus()).sealed ? undefined : true));
-}
-
-function rejected({ record, host }: OldServer, cause: unknown): never {
-  if (!(cause instanceof EngineError && (cause.status === 400 || cause.says('error decrypting challenge'))))
-    throw cause;
-  throw new QuorateError(
-    'QRT-WRONG-SHARE',
-    `${record.unit} on ${host.address} stayed sealed: one of the shares is invalid`,
-    'Run the same command again with the current shares. The nodes still serve the clients.',
-  );
 }
 
 /** Removes Quorate's own settings from the cluster, and the cluster from the store. What the stack declared stays. */

@@ -73,12 +73,12 @@ sync /etc/systemd/system*/`;
     await this.#run('stop and mask', script);
   }
 
-  /** @param empty whether its Raft data is moved to a subdirectory first: a removed member can only join without it */
-  async start({ empty }: { readonly empty: boolean }): Promise<void> {
+  /** @param outdated what is first moved from its Raft directory to a new subdirectory */
+  async start(outdated: readonly ('vault.db' | 'raft')[]): Promise<void> {
     const moving = `cd ${quotedWord(this.record.raftPath)}
 kept=$(mktemp -d ${OUTDATED_DATA}-$(date +%F)-XXXX)
-for name in vault.db raft; do [ ! -e $name ] || mv $name $kept; done`;
-    const script = `${empty ? moving : ''}
+for name in ${outdated.join(' ')}; do [ ! -e $name ] || mv $name $kept; done`;
+    const script = `${outdated.length > 0 ? moving : ''}
 rm -f "${CONTROL}/$unit"
 systemctl --quiet unmask "$unit"
 systemctl reset-failed "$unit" 2>/dev/null || true
@@ -94,7 +94,7 @@ systemctl start --no-block "$unit"`;
     const script = `for path in ${[binary, raftPath, ...configPaths].map(quotedWord).join(' ')}; do
   [ -e "$path" ] || { printf '%s does not exist' "$path"; exit 0; }
 done
-found=$(setpriv $(stat -Lc '--reuid %u --regid %g' ${file}) --clear-groups env -i HOME=/ ${file} version | cut -d ' ' -f 2)
+found=$(setpriv $(stat -Lc '--reuid %u --regid %g' ${file}) --clear-groups env -i HOME=/ ${file} version | grep -Eo 'v[0-9][^ ,]*' | head -n 1)
 [ "$found" = ${quotedWord(`v${version}`)} ] || printf '%s has version %s' ${file} "\${found:-unknown}"`;
     const problem = await this.#run('check', script);
     if (problem === '') return;

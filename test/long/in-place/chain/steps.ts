@@ -120,7 +120,8 @@ export async function peerSeal(site: Takeover): Promise<void> {
 export async function upgrade(site: Takeover, name: EngineRelease['name'], version: string): Promise<void> {
   const { path, sha256 } = await acquireEngine({ name, version }, { policy: 'lab' });
   // Tests have no Vault from its vendor.
-  const engine = name === 'vault' ? `file(${JSON.stringify({ name, version, path, sha256 })})` : `openbao('${version}')`;
+  const engine =
+    name === 'vault' ? `file(${JSON.stringify({ name, version, path, sha256 })})` : `openbao('${version}')`;
   site.edit(/Engine\.file\(.+?\)/, `Engine.${engine}`);
   await site.unnoticed(() => site.succeeds(`${DEPLOY} --auto-approve`));
   await site.healthy(site.servers, `${name}@${version}`);
