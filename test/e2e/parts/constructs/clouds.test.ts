@@ -260,8 +260,8 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   test.runIf(HAS_CLOUD_PROVIDERS)('is valid for the real provider with every option', async () => {
     const { terraform, provider: blocks, resource, data, removed } = synth(every, { port: 443 });
     // Only Quorate's own network has NAT. One run of the provider checks both.
-    for (const [type, more] of Object.entries<Json>(synth({ outboundHttps: true }).resource))
-      resource[type] = { ...more, ...resource[type] };
+    const withNat = synth({ ...every, ...location, subnet: undefined, outboundHttps: true });
+    for (const [type, more] of Object.entries<Json>(withNat.resource)) resource[type] = { ...more, ...resource[type] };
     // What Quorate's provider gives is a variable here.
     const own = {
       provider: { [provider]: blocks[provider] },
