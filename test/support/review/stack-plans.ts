@@ -41,8 +41,8 @@ export function resourcesOf(assets: string, props: Partial<HaClusterProps>, id =
   cluster.members = Object.fromEntries(Object.entries(zones).map(([slot, zone]) => [slot, { zone }]));
   const hosts = JSON.parse(text).locals?.quorate_hosts;
   if (hosts) {
-    const [{ login, node_addresses, gateway, address: host }] = hosts;
-    Object.assign(all['quorate_hosted_machine.machines'], { login, node_addresses, gateway, host });
+    const [{ login, node_addresses, gateway, listener, address: host }] = hosts;
+    Object.assign(all['quorate_hosted_machine.machines'], { login, node_addresses, gateway, listener, host });
     cluster.hosts = { ...hosts };
   }
   for (const values of Object.values<Json>(all)) {
