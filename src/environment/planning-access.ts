@@ -63,6 +63,8 @@ export async function leavePlanningAccess(environment: Environment): Promise<voi
   const [spec, present] = await Promise.all([readSpec(store), readPlanningAccess(store).catch(() => undefined)]);
   if (!spec) return present && (await store.erase(KEY));
   const keys = await keysState(new SealedStore(store, spec.name), working);
+  // After `adopt --leave` the nodes are empty again, and only their agents answer.
+  if (keys.custody.state === 'none') return present && (await store.erase(KEY));
   // The cluster lets nobody in before its keys are secured.
   if (!keys.secured && !present) return;
   const wanted: PlanningAccess = {

@@ -60,10 +60,9 @@ export function joinOutsideJob(
       return shares;
     };
     const adoption: AdoptionContext = { cluster, joining };
-    const needsBridge = engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await view.engine.audit.list());
     const steps: JobStep[] = [
       ...(known === null ? [recording(joining)] : []),
-      ...(needsBridge ? [addingAudit(adoption)] : []),
+      ...((await needsBridge(context, view)) ? [addingAudit(adoption)] : []),
       ...left.map(
         (node): JobStep => ({
           step: { type: 'join-foreign-cluster', node, cluster: clusterId },
@@ -158,6 +157,11 @@ export function recording(joining: JoiningRecord): JobStep {
 
 /** Path of the audit device that works on every machine. */
 const BRIDGE = 'quorate-joining';
+
+/** Whether the cluster has only audit devices that one side may be unable to open, and another can be added. */
+export async function needsBridge({ spec }: JobContext, { engine }: MixedView): Promise<boolean> {
+  return engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await engine.audit.list());
+}
 
 /** The step that lets members on either side become the leader. */
 export function addingAudit({ cluster, joining }: AdoptionContext): JobStep {

@@ -8,12 +8,19 @@ import {
   problemError,
   takeoverProblem,
 } from '../../../cluster/index.js';
-import { policyDocuments } from '../../../custody/index.js';
+import { policyDocuments, renewedBy } from '../../../custody/index.js';
 import { AUDIT_DEVICE, EngineUnreachable, engineCapabilities } from '../../../engine/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, RENEWAL_MOUNT } from '../../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../../job/job.js';
-import { opensAnywhere } from '../compatibility.js';
-import { addingAudit, joiningRecord, type MixedReport, recording, reportOf, restoreSettings } from '../join.js';
+import {
+  addingAudit,
+  joiningRecord,
+  type MixedReport,
+  needsBridge,
+  recording,
+  reportOf,
+  restoreSettings,
+} from '../join.js';
 import { wiping } from '../leave.js';
 import { type AdoptionContext, awaitVotes, type RunContext } from '../members.js';
 import { leavingOrder, type MixedCluster, type MixedView, tokenRefused, votesAfter } from '../mixed-cluster.js';
@@ -124,18 +131,15 @@ async function stoppedOf({ oldServers }: MixedCluster, { members, appliedIndex }
   return oldServers.filter((_, index) => !current[index]);
 }
 
-/** The old installation cannot open Quorate's audit device, which may be the only one. */
-async function needsBridge({ spec }: JobContext, { engine }: MixedView): Promise<boolean> {
-  return engineCapabilities(spec.engine).auditByApi && !opensAnywhere(await engine.audit.list());
-}
-
 /** Removes Quorate's own settings from the cluster, and the cluster from the store. What the stack declared stays. */
 async function release(ctx: RunContext, adoption: AdoptionContext, inPlace: InPlaceRecord): Promise<void> {
   const { access, spec, lock } = ctx;
   const { engine } = await adoption.cluster.observe(ctx, adoption.joining);
   await engine.auth.disable(CERTIFICATE_MOUNT);
   await engine.mounts.disable(RENEWAL_MOUNT);
-  for (const { name } of policyDocuments({ admin: spec.custody.type === 'lab' })) await engine.policies.remove(name);
+  const own = policyDocuments({ admin: spec.custody.type === 'lab' }).map(({ name }) => name);
+  for (const name of await engine.policies.list())
+    if (own.includes(name) || renewedBy(name)) await engine.policies.remove(name);
   if (engineCapabilities(spec.engine).auditByApi) await engine.audit.disable(AUDIT_DEVICE.path);
   await restoreSettings(ctx, adoption);
   await engine.autopilot.configure(inPlace.autopilot);
