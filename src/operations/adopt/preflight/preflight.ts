@@ -52,7 +52,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
     const servers = await Promise.all(shells.map(async (one) => ({ ...one, found: await discover(one.shell) })));
     return await check(request, stack, servers);
   };
-  request.progress('checking the servers and the cluster');
+  request.progress('reading the installations');
   return await logIn([]);
 }
 
@@ -65,7 +65,7 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
     assertAlike(running);
     const codes = await Promise.all(running.map(async ({ client }) => (await client.health()).code));
     const active = running[codes.indexOf(200)];
-    if (active === undefined) throw refusal([NO_LEADER]);
+    if (active === undefined) throw refusal([running.length > 0 ? NO_LEADER : NOTHING_RUNS]);
     const leader = active.client;
     const devices = await leader.audit.list();
     const {
@@ -74,6 +74,7 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
       engine_options: { configuration },
     } = stack;
     const audit = auditTrail(devices, { engine, auditFiles, configuration });
+    request.progress('checking members, plugins, disk space, firewalls and certificates');
     const found = await Promise.all([
       audit.obstacles.map(({ problem, fix }): Obstacle => [problem, fix]),
       stackObstacles(stack, active),
@@ -102,6 +103,10 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
   }
 }
 
+const NOTHING_RUNS: Obstacle = [
+  "none of the stack's servers runs Vault or OpenBao",
+  'Start and unseal it. For a new cluster, run `quorate deploy ENV`.',
+];
 const NO_LEADER: Obstacle = [
   "none of the stack's servers runs its active node",
   'Unseal all of its servers, and list them all in the stack.',
