@@ -27,7 +27,11 @@ export async function firstSteps(
   const holding = spec.custody.type === 'lab' ? undefined : await holdingOf(env, environment, spec);
   const shown = (location: string) => (location.startsWith(`${cwd}/`) ? relative(cwd, location) : location);
   const token = holding
-    ? [...rootTokenRecipe(name, holding), 'It is a root token: set up your own logins with it, then revoke it.']
+    ? [
+        ...rootTokenRecipe(name, holding),
+        'It is a root token: set up your own logins with it, then revoke it.',
+        'For named administrators instead, see node_modules/quorate/docs/guides/administrators.md.',
+      ]
     : [`\`export VAULT_TOKEN=$(npx quorate login ${name})\``];
   const [title, steps] =
     holding && administratorsStack(findProjectDir(cwd), name)

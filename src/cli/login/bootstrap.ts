@@ -10,7 +10,7 @@ import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import { planStack } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
 import { ownShare } from '../keys/decrypt.js';
-import { holdingOf } from '../keys/recipes.js';
+import { type Holding, holdingOf } from '../keys/recipes.js';
 import { ownInput, personalShare, pipedShares } from '../unseal/read-share.js';
 import { clientLogin, ownerOf } from './own-token.js';
 import { newPasswords, writePassword } from './passwords.js';
@@ -41,10 +41,10 @@ export async function bootstrap(session: Session, users: readonly string[], sour
   const temporary = new TemporaryRoot(session);
   const exported = env['VAULT_TOKEN'] || env['BAO_TOKEN'];
   const found = (await temporary.find()) ?? ((await ownerOf(session, exported))?.isRoot ? exported : undefined);
-  const { threshold, keyFile } = await holdingOf(env, environment, spec);
-  const share = found ? null : await shareOf(session, keyFile !== undefined, source === '-');
+  const holding = await holdingOf(env, environment, spec);
+  const share = found ? null : await shareOf(session, holding, source === '-');
   // Of several holders, only the last one is asked.
-  const known = source !== undefined || threshold === 1 ? await newPasswords(io, users, source) : undefined;
+  const known = source !== undefined || holding.threshold === 1 ? await newPasswords(io, users, source) : undefined;
   const root = found ?? (await temporary.generate(share));
   if (root === undefined) return;
 
@@ -77,10 +77,14 @@ async function stackOf({ io, name }: Session): Promise<string> {
 }
 
 /** A piped share comes before the one for this workstation's key: several holders may sit at one workstation. */
-async function shareOf(session: Session, hasKey: boolean, isInputTaken: boolean): Promise<string | null> {
+async function shareOf(
+  session: Session,
+  { keyFile, threshold }: Holding,
+  isInputTaken: boolean,
+): Promise<string | null> {
   const { io, name, environment, spec } = session;
-  if (hasKey) {
-    const [piped] = isInputTaken || process.stdin.isTTY ? [] : await pipedShares(ownInput);
+  if (keyFile) {
+    const [piped] = threshold === 1 || isInputTaken || process.stdin.isTTY ? [] : await pipedShares(ownInput);
     return piped ?? (await ownShare(io, name));
   }
   if (isInputTaken && spec.custody.type !== 'lab')

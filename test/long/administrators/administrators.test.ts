@@ -125,7 +125,7 @@ describe.runIf(HAS_VAULT_PROVIDER && KEYCLOAK && browserPath())('the guide "Let 
     for (const one of tokens) await administers(one);
 
     edit('stacks/administrators/prod.txt', /bob\n/, '');
-    expect(await deploy()).toMatch(/NEEDS APPROVAL.*QRV-ACCESS-LOST.*bob/s);
+    expect(await deploy()).toMatch(/needs approval QRV-ACCESS-LOST .*bob/);
     for (const one of tokens)
       await expect(client.withToken(one).token.lookupSelf()).rejects.toMatchObject({ status: 403 });
     await type(login, { input }, 1);
