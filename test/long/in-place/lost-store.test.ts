@@ -20,7 +20,7 @@ describe.runIf(HAS_RIG)('a serving cluster whose store is lost', { timeout: 1_20
   beforeAll(async () => {
     team = await Team.start('nspawn', ['2.7.2']);
     await team.init();
-    await team.logIn(await team.deploy());
+    await team.logIn((await team.quorate('deploy', '--auto-approve')).text);
     recoveryShare = await team.succeeds(team.lab, 'keys decrypt');
     sealShare = await team.succeeds(team.lab, 'keys decrypt', '--seal');
     rmSync(team.lab.store, { recursive: true });
