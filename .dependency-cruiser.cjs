@@ -54,7 +54,17 @@ const ARROWS = {
     'channel',
     'cloud-clients',
   ],
-  platforms: ['cluster', 'state', 'drivers', 'image', 'monitoring', 'object-storage', 'channel', 'cloud-clients'],
+  platforms: [
+    'cluster',
+    'custody',
+    'state',
+    'drivers',
+    'image',
+    'monitoring',
+    'object-storage',
+    'channel',
+    'cloud-clients',
+  ],
   cluster: ['custody', 'state', 'engine', 'snapshots', 'channel'],
   agent: ['engine', 'snapshots', 'object-storage', 'cloud-clients'],
   'rollout-report': ['state', 'engine'],
@@ -75,7 +85,7 @@ const EVERYBODYS = ['lib', 'schema', 'protocol'];
 
 /** Which other operations each may build on, in addition to `job`. */
 const OPERATIONS = {
-  adopt: ['deploy', 'failover', 'rehearse', 'restore'],
+  adopt: ['certificates', 'deploy', 'failover', 'rehearse', 'restore'],
   backup: ['adopt', 'drills', 'keys'],
   compact: ['heal', 'status'],
   deploy: ['certificates', 'measure'],
