@@ -39,7 +39,10 @@ function providerSetting(issuer: string): Setting {
     what: 'issuer of the default OIDC provider',
     differs: async (engine) => {
       const provider = (await providerIssuers(engine)).find(({ path }) => path === PROVIDER);
-      return provider?.followsLeader && !provider.isUsed ? 'is not set' : null;
+      // Behind a proxy, the leader's `api_addr` is that URL too, and a set issuer looks like an unset one.
+      return provider?.followsLeader && !provider.isUsed && !provider.url.startsWith(`${issuer}/v1/`)
+        ? 'is not set'
+        : null;
     },
     mend: async (engine) => void (await engine.write(PROVIDER, { issuer })),
   };
