@@ -12,6 +12,7 @@ import {
   ENGINE_VARIABLES,
   type IdentityDocument,
   ipOf,
+  isSecondary,
   listenerOf,
   MACHINE_LAYOUT,
   MACHINE_PROGRAM,
@@ -157,6 +158,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     audit,
     pair: certificate && [certificate, key ?? certificate].map(quotedWord).join(' '),
     aside: asideFile(layout),
+    secondary: isSecondary(id),
     unredirected: UNREDIRECTED_GID,
     proxied_from: REDIRECTED_FROM,
   });
