@@ -31,7 +31,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 2: 70d9e523cdb61a0078982d924efe56cdc35e6895febe1242010dd92b22dbf0f6"`,
+    `"revision 3: 1c0b31ebbcaf848938d1ea08f39dccc988ca3bf6cb4dc4c368840d227292d561"`,
   );
 });
 

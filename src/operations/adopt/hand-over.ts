@@ -141,7 +141,7 @@ async function onceReady(
   throw new QuorateError(
     'QRT-ADOPT',
     `${missing.join(', ')} ${missing.length === 1 ? 'is not a healthy' : 'are not healthy'} ${voting ? 'voter' : 'member'}${missing.length === 1 ? '' : 's'} of the cluster`,
-    `Run \`quorate adopt ENV ${cluster.isInPlace ? '--in-place' : '--join URL'}\` again: it continues where it stopped. No other member was removed.`,
+    `Run ${cluster.isInPlace ? '`quorate adopt ENV --in-place`' : '`quorate adopt ENV --join URL`'} again: it continues where it stopped. No other member was removed.`,
   );
 }
 
