@@ -25,7 +25,7 @@ const ANSWER_MS = 5_000;
 /** What became of one member. */
 export interface KeyOutcome {
   readonly node: string;
-  /** `has-key`: its engine is empty, halted, or has another seal by now. */
+  /** `has-key`: its engine is empty, halted, waits for shares, or has another seal by now. */
   readonly state: 'unsealed' | 'has-key' | 'off' | 'failed';
   readonly reason: string | null;
 }
@@ -100,6 +100,8 @@ async function giveTo(
       if (typeof status === 'string') return undefined;
       const { engine } = status;
       if (engine.sealed === false) return 'unsealed';
+      // On the way from Shamir, only the holders' shares unseal it.
+      if (engine.migration === true || engine.seal_type === 'shamir') return 'has-key';
       return !engine.has_data || engine.process === 'stopped' || spec.seal.type !== 'peers' ? 'has-key' : undefined;
     };
     const reached = await waitUntil(opened, { deadlineMs: UNSEALED_MS * slowness, intervalMs: 200 * slowness });
