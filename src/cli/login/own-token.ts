@@ -53,7 +53,7 @@ export async function ownToken(session: Session): Promise<{ token: string; isInF
  * Runs `vault login` on the terminal.
  *
  * @param input a secret for its standard input
- * @throws QuorateError `QRT-LOGIN-FAILED`
+ * @throws QuorateError `QRT-LOGIN-DENIED`
  */
 export async function clientLogin(session: Session, args: readonly string[], input?: string): Promise<void> {
   const { failed } = await execa(await clientBinary(session), ['login', ...args], {
@@ -66,7 +66,7 @@ export async function clientLogin(session: Session, args: readonly string[], inp
   });
   if (!failed) return;
   throw new QuorateError(
-    'QRT-LOGIN-FAILED',
+    'QRT-LOGIN-DENIED',
     `the login to ${session.name} failed, see above`,
     `Try again. An administrator sets a first or forgotten password with \`npx quorate login ${session.name} --set-password NAME\`.`,
   );

@@ -68,20 +68,20 @@ async function askUsername(name: string): Promise<string> {
   const answer = process.stdin.isTTY ? await ask('Username: ') : null;
   if (answer) return answer;
   throw new QuorateError(
-    'QRT-LOGIN-FAILED',
+    'QRT-LOGIN-DENIED',
     'no user name was given',
     `Run \`npx quorate login ${name} username=NAME\`.`,
   );
 }
 
-/** Sets the passwords of users with the caller's own login. @throws QuorateError `QRT-LOGIN-FAILED`, `QRT-PASSWORD` */
+/** Sets the passwords of users with the caller's own login. @throws QuorateError `QRT-LOGIN-DENIED`, `QRT-PASSWORD` */
 export async function setPasswords(session: Session, users: readonly string[], source?: string): Promise<void> {
   const { io, name } = session;
   const { token } = await ownToken(session);
   const owner = await ownerOf(session, token);
   if (!owner?.isAdministrator && !owner?.isRoot) {
     const fix = `Run \`npx quorate login ${name}\` first.`;
-    throw new QuorateError('QRT-LOGIN-FAILED', `you are not logged in to ${name} as an administrator`, fix);
+    throw new QuorateError('QRT-LOGIN-DENIED', `you are not logged in to ${name} as an administrator`, fix);
   }
   const client = session.client.withToken(token);
   const existing = await client.list(`auth/${ADMINISTRATORS.mount}/users`);

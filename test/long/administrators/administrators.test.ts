@@ -104,7 +104,7 @@ describe.runIf(HAS_VAULT_PROVIDER && KEYCLOAK && browserPath())('the guide "Let 
   });
 
   test('she logs in, and deploys the configuration stack under her name', async () => {
-    expect(await type(`${LOGIN} password=-`, { input: 'wrong' }, 1)).toContain('QRT-LOGIN-FAILED');
+    expect(await type(`${LOGIN} password=-`, { input: 'wrong' }, 1)).toContain('QRT-LOGIN-DENIED');
     expect(await type(`echo "<$(${LOGIN} password=-)>"`, { input: `${passwords.alice}\n` })).toContain(
       `<${storedToken()}>`,
     );
