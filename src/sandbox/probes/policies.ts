@@ -1,3 +1,4 @@
+import { renewedBy } from '../../custody/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { hexSha256 } from '../../lib/index.js';
 import { type Fields, must, NAME, same, spread, type Trial } from './check.js';
@@ -29,7 +30,8 @@ export async function probePolicies(survey: Survey): Promise<void> {
     if (!chosen.has(name)) continue;
     const policies = [name];
     survey.add('access', `sys/policies/acl/${name}`, () => identities.keepsAccess({ policies }), { policies });
-    if (!/(allowed|denied)_parameters/.test(text) || name === 'default') continue;
+    // Agents send the parameters of their own policies as plain strings, which every engine compares alike.
+    if (!/(allowed|denied)_parameters/.test(text) || name === 'default' || renewedBy(name)) continue;
     survey.uses('policy/parameters', name);
     const prepare = (first: EngineClient) => sameConstraints(survey, first, name, text);
     survey.add('access', `parameters of ${name}`, prepare, { policies, isAdvisory: true });
