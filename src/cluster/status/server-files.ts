@@ -11,7 +11,7 @@ export function serverFileProblems(
   now: number,
 ): Problem[] {
   const failing = nodes.flatMap(({ status }) => {
-    if (status === null) return [];
+    if (!status?.server_certificate && !status?.audit_file_failures) return [];
     const { address, services } = status.identity;
     const problems = (status.audit_file_failures ?? []).map(({ file, reason }) => ({
       code: 'QRT-AUDIT-FILE',
