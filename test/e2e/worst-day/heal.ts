@@ -1,25 +1,24 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { loseMachine } from '../../support/labs/machines.js';
 import type { SharedLab } from '../../support/labs/shared-lab.js';
 
 /** `quorate heal` replaces lost machines. */
 export function healing({ lab, access }: SharedLab): void {
-  /** A directory that has the environment's store and nothing of the project. */
-  let elsewhere: string;
+  // It has the environment's store and nothing of the project. It lasts as long as the lab, because machines that are
+  // started from here reach their files through it.
+  const elsewhere = path.join(lab.dir, 'heal');
   const heal = (...args: readonly string[]) =>
     lab.run(process.execPath, [path.join(lab.dir, 'bin/quorate.mjs'), 'heal', lab.environment, ...args], {
       cwd: elsewhere,
     });
 
   beforeAll(() => {
-    elsewhere = mkdtempSync(path.join(tmpdir(), 'heal-'));
+    mkdirSync(elsewhere);
     writeFileSync(path.join(elsewhere, 'cdktf.json'), '{}');
     symlinkSync(path.join(lab.dir, '.quorate'), path.join(elsewhere, '.quorate'));
   });
-  afterAll(() => rmSync(elsewhere, { recursive: true, force: true }));
 
   test('does nothing while no machine is lost, and waits for one that may come back', async () => {
     expect(await heal()).toMatchObject({ exitCode: 0, text: expect.stringContaining('no machine is lost') });
