@@ -2,6 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../../src/schema/index.js';
+import { goProxies, HAS_GO } from '../../support/agent/go.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { hasRelease, releasedCheckout } from '../../support/labs/released.js';
@@ -58,6 +59,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   beforeAll(async () => {
     lab = Lab.create({
       label: 'released',
+      variables: { GOPROXY: HAS_GO ? await goProxies() : 'off' },
       main: (name) => stack(name, release),
       checkout: await releasedCheckout(release.commit),
     });
