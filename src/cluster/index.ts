@@ -52,7 +52,7 @@ export {
   preparePeerSeal,
   resumePeerSeal,
 } from './peer-seal/prepare.js';
-export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost } from './peer-seal/record.js';
+export { caughtUp, deletePeerSeal, findPeerSeal, readPeerSeal, recordLost, writePeerSeal } from './peer-seal/record.js';
 export { replaceMasterKey } from './peer-seal/replace.js';
 export { wrappingProblem, wrappingProblems } from './peer-seal/wrapping.js';
 export { nodeOf } from './plan/context.js';

@@ -75,9 +75,11 @@ export function planMembership(
   const hosts = hostsOf(config);
   const rolling =
     hosts && prior && request && planRolling({ hosts, members: prior.members, before, wanted: request.members });
+  // In a rolling replacement no node leaves while its successor runs on the same server.
+  const leaving = rolling ? before.map((member) => ({ ...member, host: undefined })) : before;
   const usual =
     request?.isComplete && capabilities
-      ? planAtPlanTime(before, request.members, request.settings, capabilities, holders)
+      ? planAtPlanTime(leaving, request.members, request.settings, capabilities, holders)
       : 'unknown';
   const foreseen = rolling && usual !== 'unknown' ? [...rolling, ...afterRemovals(usual)] : usual;
   const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;

@@ -87,7 +87,7 @@ export interface ObservedPeerSeal {
   readonly generation: number;
   /** Ids of the nodes that get the keys. */
   readonly members: readonly string[];
-  /** Whether a node that is not among them any more has had the current key. */
+  /** Whether a node that is not among them any more may still have the current key. */
   readonly exposed: boolean;
 }
 

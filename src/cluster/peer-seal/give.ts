@@ -71,12 +71,17 @@ export async function giveSealKey(context: StepContext, nodes: readonly string[]
   await changePeerSeal(context, withThem, nodes);
 }
 
-/** From now on no member answers this node, and the key is to be rotated. Does nothing with another seal. */
-export async function shutOut(context: StepContext, node: string): Promise<void> {
+/**
+ * From now on no member answers this node. The key is to be rotated, unless the node is replaced in place. Does nothing
+ * with another seal.
+ */
+export async function shutOut(context: StepContext, node: string, isReplacedInPlace: boolean): Promise<void> {
   if (!hasPeerSeal(context.spec)) return;
-  await changePeerSeal(context, ({ members }) =>
-    members.some(({ id }) => id === node) ? { members: members.filter(({ id }) => id !== node), exposed: true } : {},
-  );
+  await changePeerSeal(context, ({ members, replaced = [] }) => {
+    const others = members.filter(({ id }) => id !== node);
+    if (others.length === members.length) return {};
+    return { members: others, ...(isReplacedInPlace ? { replaced: [...replaced, node] } : { exposed: true }) };
+  });
 }
 
 /** Gives the key of the generation after `from` to these nodes alone, unless that was done. */
@@ -89,6 +94,7 @@ export async function rotateSealKey(context: StepContext, from: number, nodes: r
           previous_fingerprint: undefined,
           members: members.filter(({ id }) => nodes.includes(id)),
           exposed: false,
+          replaced: undefined,
         }
       : {},
   );

@@ -5,8 +5,10 @@ import { type EnvironmentStore, encodeJson, readDocument } from '../../state/ind
 const KEY = 'cluster/peer-seal';
 
 const record = peerSealState.extend({
-  /** Whether a node that is no longer a member has had the current key. */
+  /** Whether a node that is no longer a member may still have the current key. */
   exposed: z.boolean(),
+  /** Former members that had the current key on a server that remained a member. They expose it only if their wipe fails. */
+  replaced: z.array(z.string()).optional(),
 });
 /** What the environment's store knows of its peer seal. Nothing in it is secret, so plans may read it. */
 export type PeerSealRecord = z.infer<typeof record>;

@@ -129,6 +129,9 @@ function projectPeerSeal(observed: Observed, step: Step): Observed {
         ...observed,
         peerSeal: { ...peerSeal, members: [...new Set([...members, ...step.nodes])] },
       });
+    case 'remove':
+      if (!step.isReplacedInPlace) return observed;
+      return { ...observed, peerSeal: { ...peerSeal, members: members.filter((id) => id !== step.node) } };
     case 'rotate-seal-key':
       return step.nodes.reduce<Observed>(
         (observed, id) => changeNode(observed, id, (node) => ({ ...node, configuration: 'restart' })),

@@ -3,9 +3,13 @@ import { shutOut } from '../peer-seal/give.js';
 import { activeEngine, type StepContext } from './context.js';
 
 /** Removes a peer. The engine also accepts unknown ids, so only the configuration tells whether the peer is gone. */
-export async function remove(context: StepContext, id: string): Promise<void> {
+export async function remove(
+  context: StepContext,
+  id: string,
+  { isReplacedInPlace = false }: { readonly isReplacedInPlace?: boolean } = {},
+): Promise<void> {
   await (await activeEngine(context)).raft.removePeer(id);
-  await shutOut(context, id);
+  await shutOut(context, id, isReplacedInPlace);
 }
 
 export async function promote(context: StepContext, id: string): Promise<void> {

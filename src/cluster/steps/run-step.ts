@@ -82,7 +82,7 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       return void (await stepDown(context, step.node));
     case 'remove':
       if (step.isLeader) await awaitOpenRequests(context, step.node, await activeEngine(context));
-      return await remove(context, step.node);
+      return await remove(context, step.node, step);
     case 'sweep':
       return await platform.sweep(step.node);
     case 'snapshot':

@@ -30,7 +30,7 @@ export async function dissolveCluster(environment: Environment, signal: AbortSig
 }
 
 /** How long the destroy of one machine waits for that of another, on a busy computer. */
-const TOGETHER_MS = 60_000;
+export const TOGETHER_MS = 60_000;
 
 /**
  * Archives the keys of a cluster that is dissolved or was never fully initialized, once its last machine is gone. Keys

@@ -6,6 +6,7 @@ import { drain, type Environment, noteImage, updateMonitoring } from '../../envi
 import { imageDir } from '../../image/index.js';
 import { assertMayCertify } from '../../operations/certificates/rollover.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
+import { recordFailedWipe } from '../../operations/destroy/failed-wipe.js';
 import type { Hosting } from '../../platforms/index.js';
 import { hasCode, hasPortBlock, isInPlace, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
@@ -149,6 +150,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const left = (await hosting.tidy(signal)).find(({ id }) => id === prior.id);
     await updateMonitoring(environment).catch(() => undefined);
     if (left === undefined) return progress(`machine ${prior.id} is gone`);
+    if (await recordFailedWipe(environment, prior.id, signal))
+      warn(`${prior.id} may still have the key of the seal`, 'The next deploy rotates the key.');
     warn(
       `${prior.id} is no longer a member, and its data is still on ${prior.host}`,
       `${left.reason}. Once the host answers, the next deploy that creates a machine on it or removes any machine wipes that data.`,

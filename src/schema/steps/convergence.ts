@@ -82,7 +82,14 @@ export type Step =
   /** Takes leadership from this node, once. */
   | { readonly type: 'step-down'; readonly node: string }
   /** Removes a peer from the raft configuration; its process keeps running until the removal is confirmed. `finding` says why a new voter failed verification. */
-  | { readonly type: 'remove'; readonly node: string; readonly finding?: string; readonly isLeader?: true }
+  | {
+      readonly type: 'remove';
+      readonly node: string;
+      readonly finding?: string;
+      readonly isLeader?: true;
+      /** Its server remains a member, so wiping it takes the place of a rotation of the peer seal's key. */
+      readonly isReplacedInPlace?: true;
+    }
   /** Stops and wipes a machine that is in no Terraform state, once it is confirmed to be no member. */
   | { readonly type: 'sweep'; readonly node: string }
   /** Takes the pre-upgrade snapshot and verifies it. */

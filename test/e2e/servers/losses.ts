@@ -42,7 +42,9 @@ export function lostServer(scenario: Scenario): void {
       expect((await team.quorate('remove', lost, '--lost')).exitCode).toBe(0);
       rmSync(join(team.lab.dir, '.quorate', 'images'), { recursive: true, force: true });
       await team.replace(formerLeader, spare);
-      expect(await team.deploy()).toContain(`its data is still on ${formerLeader.address}`);
+      const text = await team.deploy();
+      expect(text).toContain(`its data is still on ${formerLeader.address}`);
+      expect(text).toMatch(/^ +rotate the key\b.*^ +restart\b/ms);
     };
     await losingNothing(team, () => team.counting(others[0] as Server, replace));
 

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readPeerSeal, writePeerSeal } from '../../../src/cluster/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { type LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { OwnMachines } from '../../support/labs/own-machines.js';
@@ -109,7 +110,10 @@ describe.runIf(HAS_RIG).each([
     expect(counters).toEqual(Array(3).fill('TPM2_PT_LOCKOUT_COUNTER: 0x0'));
   });
 
-  test('also after an upgrade, which rotates the key', async () => {
+  test('also after an upgrade that rotates the key', async () => {
+    // On hosts it does so only if a rotation is due.
+    const { store } = site.access.environment;
+    if (platform === 'hosts') await writePeerSeal(store, { ...(await readPeerSeal(store)), exposed: true });
     await deploy(NEW, peers);
     await healthy();
     expect((await keyTexts(site.access)).derived).toHaveLength(4);

@@ -1,4 +1,4 @@
-import { list, nodeOf, verb } from '../context.js';
+import { list, nodeOf, type PlanContext, verb } from '../context.js';
 import { type Stage, step } from '../decision.js';
 
 /** Gives the keys of a peer seal to nodes that are new, have lost them with their power, or have missed a change. */
@@ -14,6 +14,18 @@ export const giveSealKey: Stage = ({ observed: { peerSeal, nodes }, wanted }) =>
   const reason = `${list(lacking)} ${verb(lacking, 'does', 'do')} not have the current keys of the seal in memory`;
   return step('unseal', { type: 'give-seal-key', nodes: lacking }, reason);
 };
+
+/**
+ * Whether a node that has the key of a peer seal answers, will be wiped by Terraform, and shares its server with a member
+ * that stays. That server would get the next key too, so a rotation would take nothing from it.
+ */
+export function isReplacedInPlace(ctx: PlanContext, id: string): boolean {
+  const { observed, wanted, members, live, rollingBack, opState } = ctx;
+  const { host, known, report } = nodeOf(ctx, id);
+  if (observed.peerSeal === undefined || host === undefined || rollingBack) return false;
+  if (!known || report === null || opState.declaredLost.includes(id)) return false;
+  return wanted.some((other) => members.has(other) && live.has(other) && nodeOf(ctx, other).host === host);
+}
 
 /**
  * Rotates the key of a peer seal once a node that had it is out. The restarts that follow make a leader seal the storage

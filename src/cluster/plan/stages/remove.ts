@@ -3,6 +3,7 @@ import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../de
 import { isLedByOther } from '../downgrade.js';
 import { canLoseVote } from '../quorum.js';
 import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
+import { isReplacedInPlace } from './peer-seal.js';
 import { RECONCILE_TIME } from './promote.js';
 
 /**
@@ -84,7 +85,11 @@ function awaitSentOn(ctx: PlanContext, node: string): Decision | null {
 
 function takeOut(ctx: PlanContext, node: string, reason: string): Decision {
   if (!canLoseVote(ctx, node)) return atRisk(ctx, node);
-  return step('retire', { type: 'remove', node }, reason);
+  return step(
+    'retire',
+    { type: 'remove', node, ...(isReplacedInPlace(ctx, node) && { isReplacedInPlace: true }) },
+    reason,
+  );
 }
 
 /** Demotes one standby after the other, then the leader; the next leader carries the leader's demotion out. */

@@ -60,16 +60,38 @@ describe.each([
     balancer: true,
     returnTo: null,
   };
-  const planned = (image: string) => {
+  /** @param hosts the server of each slot, as one letter, before and after */
+  const planned = (image: string, hosts = ['', ''], down = '') => {
     const slots = ['a', 'b', 'c'];
-    const prior = slots.map((slot) => ({ slot, image: 'one', version: engine.version, machine: 'running' as const }));
-    const members = slots.map((slot) => ({ slot, image, replaced: false }));
+    const prior = slots.map((slot, at) => ({
+      slot,
+      image: 'one',
+      version: engine.version,
+      machine: slot === down ? ('gone' as const) : ('running' as const),
+      host: hosts[0]?.[at],
+    }));
+    const members = slots.map((slot, at) => ({ slot, image, replaced: false, host: hosts[1]?.[at] }));
     const steps = planAtPlanTime(prior, members, settings, engineCapabilities(engine));
     return steps === 'unknown' ? [steps] : steps.map(({ step, tolerance }) => `${step}: ${tolerance}`);
   };
 
   test('is empty when nothing changes', () => {
     expect(planned('one')).toEqual([]);
+  });
+
+  test('moves leadership once and restarts nothing when every server stays', () => {
+    const steps = planned('two', ['xyz', 'xyz']);
+    expect(steps.filter((step) => step.startsWith('remove'))).toHaveLength(3);
+    expect(steps.filter((step) => /^(rotate|restart|step down)/.test(step))).toEqual([
+      expect.stringMatching(/^step down/),
+    ]);
+  });
+
+  test.each([
+    ['a server leaves', 'xyw', ''],
+    ['a node was lost', 'xyz', 'c'],
+  ])('shows a rotation when %s', (_, after, down) => {
+    expect(planned('two', ['xyz', after], down)).toContain('rotate the key of the seal: 1');
   });
 
   test('shows the rotation after the last removal, with the tolerance during each restart', () => {

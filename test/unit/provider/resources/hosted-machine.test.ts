@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
+import { NO_OP_STATE, OpStateStore, readPeerSeal, writePeerSeal, writeSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
 import { writeSite } from '../../../../src/platforms/index.js';
 import { MachineRegistry } from '../../../../src/platforms/machine-registry.js';
@@ -41,3 +41,28 @@ test.each([
   });
   expect(diagnostics.map(({ summary }) => summary.split(':')[0])).toEqual(codes);
 });
+
+test.each([
+  ['is wiped', 'wiped', ['a-00000001'], false],
+  ['cannot be wiped', 'started', ['a-00000001'], true],
+  ['cannot be wiped, and has only an earlier key', 'started', [], false],
+] as const)(
+  'a rotation is due only while a former node may have the key: it %s',
+  async (_, phase, replaced, exposed) => {
+    const dir = await emptyProject();
+    const { store } = openEnvironment(dir, 'test');
+    const node = { ...MACHINE, id: 'a-00000001', address: '127.64.205.1:8210' };
+    const host = { address: '127.64.205.1', port: 1 };
+    await writeSite(store, { type: 'hosts' });
+    const enrollment = { instance: host.address, host_key: '', pinned_at: '', claimed: true, released: true };
+    await new MachineRegistry(store).add({ ...node, ...enrollment, host, phase });
+    const keys = { fingerprint: '0'.repeat(16), stanza: 'static', revision: 1, generation: 1, previous: null } as const;
+    await writePeerSeal(store, { ...keys, members: [], exposed: false, replaced: [...replaced] });
+    const prior = { ...node, environment: 'test', host: host.address, node_addresses: [node.address], seed: '{}' };
+    const resource = called(quorateHostedMachine, hostedMachine, dir);
+    const { state, diagnostics } = await resource.apply({ ...prior, status: 'running' }, null);
+    expect(state, JSON.stringify(diagnostics)).toBeNull();
+    expect((await readPeerSeal(store)).exposed).toBe(exposed);
+    expect(diagnostics.some(({ summary }) => summary.includes('may still have the key'))).toBe(exposed);
+  },
+);
