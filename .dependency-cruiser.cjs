@@ -67,7 +67,7 @@ const ARROWS = {
   ],
   cluster: ['custody', 'state', 'engine', 'snapshots', 'channel'],
   agent: ['engine', 'snapshots', 'object-storage', 'cloud-clients'],
-  'rollout-report': ['state', 'engine'],
+  'rollout-report': ['cluster', 'state', 'engine'],
   custody: ['state'],
   state: ['object-storage', 'cloud-clients'],
   drivers: ['channel'],

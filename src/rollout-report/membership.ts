@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { toleranceInHosts } from '../cluster/index.js';
 
 /** A node at one moment: `outside` is a machine that is not a member of the Raft configuration. */
 export const nodeMoment = z.object({
@@ -10,6 +11,8 @@ export const nodeMoment = z.object({
   told: z.boolean().default(true),
   /** Version of its engine; null while the engine does not tell it. */
   version: z.string().nullable(),
+  /** The server that it runs on; left out where nodes share none. */
+  host: z.string().optional(),
 });
 export type NodeMoment = z.infer<typeof nodeMoment>;
 
@@ -22,7 +25,7 @@ export const membershipMoment = z.object({
 });
 export type MembershipMoment = z.infer<typeof membershipMoment>;
 
-/** Number of voters, the quorum, and how many voters may still fail. A silent voter is not counted as lost. */
+/** Number of voters, the quorum, and how many servers may still fail. A silent voter is not counted as lost. */
 export function quorumOf({ nodes }: MembershipMoment): {
   voters: number;
   quorum: number;
@@ -31,8 +34,17 @@ export function quorumOf({ nodes }: MembershipMoment): {
 } {
   const voters = nodes.filter(({ member }) => member === 'voter');
   const quorum = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1;
-  const spare = voters.filter(({ live, told }) => live || !told).length - quorum;
+  const hosts = voters.filter(({ live, told }) => live || !told).map(({ host }) => host);
+  const spare = toleranceInHosts(voters.length, hosts);
   return { voters: voters.length, quorum, tolerance: Math.max(0, spare), isLost: spare < 0 };
+}
+
+/** Total time, in milliseconds, in which the loss of one server could have cost the quorum. */
+export function timeWithoutTolerance(moments: readonly MembershipMoment[], ended: number): number {
+  return moments.reduce((total, moment, index) => {
+    const { voters, tolerance } = quorumOf(moment);
+    return voters > 0 && tolerance === 0 ? total + Math.max(0, (moments[index + 1]?.at ?? ended) - moment.at) : total;
+  }, 0);
 }
 
 /** The leaders in order. A node that leads several moments in a row counts once. */

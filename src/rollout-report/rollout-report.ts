@@ -3,7 +3,7 @@ import semver from 'semver';
 import { isOfType, stepOf } from '../schema/index.js';
 import { type JournalEntry, WHOLE } from '../state/index.js';
 import { gapOf, type Sample } from './canary/sample.js';
-import { leadersOf, type MembershipMoment } from './membership.js';
+import { leadersOf, type MembershipMoment, timeWithoutTolerance } from './membership.js';
 import type { Release, ReportedCanary, ReportedStep, ReportedWindow, RolloutReport } from './schema.js';
 import { longestUnheard, lowestTolerance, type MembershipSighting, withSilenceJudged } from './silence.js';
 
@@ -46,6 +46,7 @@ export function rolloutReport(record: RolloutRecord): RolloutReport {
     replaced: leaving(before, after).length,
     leaders: leadersOf(membership),
     lowest_tolerance: lowestTolerance(membership, ended),
+    no_tolerance_ms: timeWithoutTolerance(membership, ended),
     unheard_ms: longestUnheard(membership, ended),
     risk_window: forward ? riskWindow(steps, ended) : null,
     no_return: forward ? noReturn(membership, before, after) : null,

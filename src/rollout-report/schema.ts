@@ -81,8 +81,10 @@ export const rolloutReportSchema = z.object({
   after: release,
   replaced: z.number().int(),
   leaders: z.array(z.string()),
-  /** Lowest number of live voters that could still have failed, at any recorded moment; null when that is unknown. */
+  /** Lowest number of servers that could still have failed, at any recorded moment; null when that is unknown. */
   lowest_tolerance: tolerance,
+  /** Total time with a tolerance of 0, in milliseconds; left out by earlier releases. */
+  no_tolerance_ms: z.number().optional(),
   /**
    * Longest time, in milliseconds, for which a voter did not tell its state (it was silent, or heard no leader) and
    * counted by its last known state. From ten seconds on, `lowest_tolerance` is unknown unless it is 0.

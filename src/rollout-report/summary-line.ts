@@ -21,11 +21,13 @@ export function summaryLine(report: RolloutReport): string {
 /** The lowest tolerance for people; null when no membership was recorded. */
 export function lowestToleranceText({
   lowest_tolerance: lowest,
+  no_tolerance_ms: duration,
   unheard_ms: unheard,
   membership,
 }: RolloutReport): string | null {
   if (lowest === null) return unheard > 0 ? `unknown (a voter did not answer for ${seconds(unheard)})` : null;
-  return membership.some((moment) => quorumOf(moment).isLost) ? '0 (no quorum)' : String(lowest);
+  if (membership.some((moment) => quorumOf(moment).isLost)) return '0 (no quorum)';
+  return duration ? `0 for ${seconds(duration)}` : String(lowest);
 }
 
 /** What was done, without figures and without the message of a failure. */

@@ -3,7 +3,7 @@ import { quorumOf, toleranceOf } from './desired.js';
 /**
  * How many losses a cluster can bear, where one loss is a host with all of its voters.
  *
- * @param hosts the host of each live voter; undefined for one that shares its action with no other
+ * @param hosts the host of each live voter; undefined for one that shares its host with no other
  * @returns negative when the cluster cannot commit
  */
 export function toleranceInHosts(voters: number, hosts: readonly (string | undefined)[]): number {

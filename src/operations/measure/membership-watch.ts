@@ -103,10 +103,16 @@ export class MembershipWatch {
   #nodes(sights: readonly CheckInput[], before: Servers): NodeSighting[] {
     const gone = this.#servers.filter(({ node_id }) => !sights.some(({ machine }) => machine.id === node_id));
     return [
-      ...sights.map(({ machine: { id }, live, version }) => {
+      ...sights.map(({ machine: { id, host }, live, version }) => {
         const member = memberOf(this.#servers, id);
         const changed = before.length > 0 && memberOf(before, id) !== member;
-        return { id, member, live: changed && !live ? null : live, version: version ?? this.#versionOf(id) };
+        return {
+          id,
+          member,
+          live: changed && !live ? null : live,
+          version: version ?? this.#versionOf(id),
+          ...(host && { host }),
+        };
       }),
       ...gone.map(({ node_id: id }) => ({ id, member: memberOf(this.#servers, id), live: false, version: null })),
     ];

@@ -25,7 +25,7 @@ describe('the summary', () => {
         membership: [broken as typeof dead],
         canary: null,
       }),
-    ).toBe('repaired vault 1.21.1: 1 machine replaced, lowest tolerance 0');
+    ).toBe('repaired vault 1.21.1: 1 machine replaced, lowest tolerance 0 for 10.00 s');
   });
 
   test('of a scaling says from how many nodes to how many', () => {

@@ -79,3 +79,14 @@ test('a report from before silence was recorded can still be read', () => {
   const old = JSON.stringify(report, (key, value) => (key === 'told' || key === 'unheard_ms' ? undefined : value));
   expect(rolloutReportSchema.parse(JSON.parse(old))).toEqual(report);
 });
+
+test('the moments in which one server has two of four votes are added up', () => {
+  const on = (seconds: number, hosts: string): MembershipSighting => {
+    const { nodes, ...moment } = poll(seconds, ...Array.from(hosts, () => true));
+    return { ...moment, nodes: nodes.map((node, index) => ({ ...node, host: hosts[index] })) };
+  };
+  const report = seen(on(0, 'xyz'), on(2, 'xyzx'), on(2.5, 'xyzxy'), on(8, 'xyzx'), on(9, 'xyz'));
+  expect(report).toMatchObject({ lowest_tolerance: 0, no_tolerance_ms: 1_500 });
+  expect(renderReport(report)).toContain('lowest tolerance 0 for 1.50 s');
+  expect(seen(on(0, 'xyzw'))).toMatchObject({ lowest_tolerance: 1, no_tolerance_ms: 0 });
+});

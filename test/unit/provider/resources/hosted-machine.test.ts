@@ -60,7 +60,10 @@ test.each([
     await writePeerSeal(store, { ...keys, members: [], exposed: false, replaced: [...replaced] });
     const prior = { ...node, environment: 'test', host: host.address, node_addresses: [node.address], seed: '{}' };
     const resource = called(quorateHostedMachine, hostedMachine, dir);
-    const { state, diagnostics } = await resource.apply({ ...prior, status: 'running' }, null);
+    const { state, diagnostics } = await resource.apply(
+      { ...prior, login: { port: host.port }, status: 'running' },
+      null,
+    );
     expect(state, JSON.stringify(diagnostics)).toBeNull();
     expect((await readPeerSeal(store)).exposed).toBe(exposed);
     expect(diagnostics.some(({ summary }) => summary.includes('may still have the key'))).toBe(exposed);
