@@ -61,7 +61,7 @@ export class OldClient {
       isRunning = false;
       await writes;
     }
-    const stored = new Set<string>(JSON.parse((await this.send('LIST', dir)).body).data.keys);
+    const stored = new Set<string>(JSON.parse((await this.send('GET', `${dir}?list=true`)).body).data.keys);
     this.#agent.destroy();
     return {
       lost: acknowledged.filter((key) => !stored.has(key)),
