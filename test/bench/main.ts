@@ -9,7 +9,7 @@ import { benchReview } from './review.js';
 import { benchLeaderLoss } from './rollout/leader-loss.js';
 import { benchLeadership } from './rollout/leadership.js';
 import { benchUpgrades } from './rollout/upgrade.js';
-import { benchServers } from './servers.js';
+import { benchServers, benchSlowLink } from './servers.js';
 
 type Bench = (runs: number) => Promise<readonly MainJobFigure[]> | readonly MainJobFigure[];
 
@@ -17,6 +17,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'main-job': benchMainJob,
   command: benchCommand,
   servers: benchServers,
+  'slow-link': benchSlowLink,
   images: benchImages,
   machines: benchMachines,
   leadership: (runs) => benchLeadership(4 * runs),

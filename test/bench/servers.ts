@@ -6,6 +6,7 @@ import { gapOf } from '../../src/rollout-report/canary/sample.js';
 import { Canary, clientsWith, loginProbe } from '../../src/rollout-report/index.js';
 import { CERTIFICATE_MOUNT } from '../../src/schema/index.js';
 import { lastReport } from '../support/labs/last-report.js';
+import { SLOW_LINK } from '../support/platforms/hosts/link.js';
 import { Newcomer, twoCommands } from '../support/platforms/hosts/newcomer.js';
 import { RentedServers } from '../support/platforms/hosts/rented.js';
 import { makeServers, type Server } from '../support/platforms/hosts/servers.js';
@@ -48,6 +49,30 @@ export async function benchServers(runs: number): Promise<Figure[]> {
     figure('upgrade through a jump host', upgrades, 0, 'quorate deploy of an upgrade of three'),
     figure('write gap at one address, as reported', upgrades, 1, 'write gap that it reports'),
     figure('write gap at a name for all addresses', byName, 0, 'write gap that it reports'),
+  ];
+}
+
+/** The first deploy through a jump host at 20 Mbit/s and 40 ms, and on the same link unshaped. */
+export async function benchSlowLink(runs: number): Promise<Figure[]> {
+  const [fast, slow, transfer]: [number[], number[], number[]] = [[], [], []];
+  while (slow.length < runs) {
+    for (const shape of [undefined, SLOW_LINK]) {
+      const { rented, servers } = await RentedServers.start('nspawn', NAMES);
+      try {
+        rented.link.shape = shape;
+        rented.declare(servers, 'openbao@2.7.2', { performanceMultiplier: 1 });
+        (shape ? slow : fast).push(await timed(() => rented.lab.deploy()));
+        if (shape) transfer.push(rented.compressedBytes() / shape.bytesPerSecond);
+      } finally {
+        await rented.stop();
+      }
+    }
+  }
+  const against = { name: 'the transfer of one compressed image', samples: transfer };
+  const added = slow.map((seconds, run) => seconds - (fast[run] ?? Number.NaN));
+  return [
+    { name: 'first deploy on the fast link', unit: 's', target: null, samples: fast },
+    { name: 'what the slow link adds', unit: 's', target: null, samples: added, against },
   ];
 }
 

@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
-import { endOfOutput, quotedWord } from '../../lib/index.js';
+import { endOfOutput, quotedWord, sha256Of } from '../../lib/index.js';
 import {
   type IdentityDocument,
   type ImageManifest,
@@ -14,7 +15,9 @@ import {
 import { HostedNode, LOCK } from './node.js';
 import { assertNoProblems, filterCheck, filterProblems, type HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
+import { type Archive, HAS, Staging } from './staging.js';
 import type { HostedName } from './unit.js';
+import { uploadOnce } from './upload-once.js';
 
 /** User IDs that neither distributions nor systemd allocate (systemd's "Users, Groups, UIDs and GIDs"). */
 const IDS = { first: 60_800, last: 61_182 };
@@ -82,8 +85,8 @@ else grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'; fi`;
   return reason === '' ? [] : [{ problem: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
 }
 
-/** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */
-const HAS = `has() { [ "$({ openssl dgst -sha256 -r "$1" || sha256sum "$1"; } 2>/dev/null | cut -c 1-64)" = "$2" ]; }`;
+/** Published programs, which servers may pass on unencrypted. */
+const PUBLIC = /^(bin|engine)\//;
 
 /** A node that runs as services of its host, on the host's own address and a block of ports. */
 export class ServicesNode extends HostedNode {
@@ -134,8 +137,13 @@ echo $agent`;
   }
 
   /** Gives it its image, which only root can change. Files that a neighbouring node has are linked and not sent. */
-  async receive(files: readonly ImageFile[], manifest: ImageManifest, sending: (file: string) => void): Promise<void> {
-    const { program } = this.#layout;
+  async receive(
+    files: readonly ImageFile[],
+    manifest: ImageManifest,
+    address: string,
+    progress: (line: string) => void,
+  ): Promise<void> {
+    const { root, program } = this.#layout;
     const command = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
     const linked = await this.shell.run(
       'look for the image',
@@ -150,20 +158,28 @@ link() {
 ${command.join('\n')}`,
     );
     const missing = files.filter((one) => !linked.split('\n').includes(one.file));
-    // Later files are compressed while the first is sent.
-    const copies = missing.map((one) => ({ ...one, copy: one.compressed() }));
-    for (const { copy } of copies) copy.catch(() => undefined);
-    for (const { file, sha256, mode, copy } of copies) {
-      sending(file);
+    const unpack = ({ file, sha256, mode }: ImageFile, from = '') => {
       const path = quotedWord(`${program}/${file}`);
-      const script = `${HAS}
-gzip -d > ${path}
+      return `gzip -dc ${from} > ${path}
 has ${path} ${sha256} || { echo 'its checksum does not match' >&2; exit 1; }
 chmod ${(mode & 0o555).toString(8)} ${path}`;
-      await this.shell.run(`store ${file}`, script, createReadStream(await copy, { highWaterMark: 1 << 18 }));
+    };
+    const staging = new Staging(this.shell, `${root}/staging`, address, progress);
+    const shared = missing.filter(({ file }) => PUBLIC.test(file));
+    const plugins = missing.filter(({ file }) => file.startsWith('plugins/'));
+    const key = [this.name.environment, ...shared.map(({ sha256 }) => sha256)].join();
+    const archives = [
+      ...(shared.length === 0 ? [] : await uploadOnce(key, staging, () => upload(shared, staging))),
+      ...(await upload(plugins, staging)),
+    ];
+    for (const one of missing) {
+      const archive = archives.find(({ file }) => file === one.file);
+      const script = `${HAS}\n${unpack(one, archive && `< ${staging.pathOf(archive)}`)}`;
+      await this.shell.run(`store ${one.file}`, script, archive ? undefined : createReadStream(await one.compressed()));
     }
     // Under SELinux, systemd may not run files with the label of /var/lib.
-    const script = `cat > ${program}/manifest.json
+    const script = `rm -rf ${staging.dir}
+cat > ${program}/manifest.json
 if selinuxenabled 2>/dev/null; then chcon -R -t bin_t ${program}; fi`;
     await this.shell.run('store the image', script, Readable.from([JSON.stringify(manifest)]));
   }
@@ -207,6 +223,17 @@ sync -f ${root} /etc/systemd/system
 systemctl start ${this.#unit}.service ${this.#unit}-agent.service || { journalctl --quiet -o cat -n 10 -u '${this.#unit}*' >&2; exit 1; }`;
     await this.shell.run(`start ${this.name.id}`, script);
   }
+}
+
+/** Later files are compressed while the first is sent. */
+async function upload(files: readonly ImageFile[], staging: Staging): Promise<readonly Archive[]> {
+  const archives = files.map(async ({ file, compressed }) => {
+    const path = await compressed();
+    return { file, path, bytes: (await stat(path)).size, sha256: await sha256Of(path) };
+  });
+  for (const archive of archives) archive.catch(() => undefined);
+  for (const archive of archives) await staging.upload(await archive);
+  return await Promise.all(archives);
 }
 
 /** The script that runs the tunnel of the newest image that the host has of these nodes. */

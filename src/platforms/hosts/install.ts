@@ -64,9 +64,9 @@ export async function prepareServices(
       compressed: () => compressed(from, join(dir, 'compressed'), file.sha256),
     }));
     const sums = Object.fromEntries(files.map(({ file, sha256 }) => [file, sha256]));
-    await node.receive(files, { ...manifest, files: sums }, (file) => {
-      if (/^(bin|engine|plugins)\//.test(file)) progress(`machine ${id}: copy ${file} to ${shell.host.address}`);
-    });
+    await node.receive(files, { ...manifest, files: sums }, identity.address, (line) =>
+      progress(`machine ${id}: ${line}`),
+    );
   };
   return {
     hostKey: '',

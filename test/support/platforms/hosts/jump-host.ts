@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server as Listener } from 'node:net';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { expect } from 'vitest';
 import { nodeProgram } from '../../../../src/image/index.js';
 import { cacheDirectory } from '../../../../src/lib/index.js';
@@ -12,6 +11,7 @@ import { LabAccess } from '../../labs/lab-access.js';
 import type { Kind } from '../../stock/hypervisor.js';
 import { kindOfServer, type Rig, startRig } from '../../stock/rig.js';
 import type { Image } from '../../stock/systems.js';
+import { Link } from './link.js';
 import { footprintOf, makeServers, type Server } from './servers.js';
 
 /** Runs a command as a user without privileges, on a computer whose only network is its loopback. */
@@ -30,9 +30,10 @@ export async function startServers(kind: Kind, names: readonly string[], images:
   const servers = await makeServers(rig, [...names, 'jump'], images, kinds);
   const jump = servers.pop() as Server;
   const socket = join(rig.dir, 'jump.sock');
-  const line = createServer((ssh) => void pipeline(ssh, connect(22, jump.address), ssh, () => undefined));
+  const link = new Link();
+  const line = createServer((ssh) => link.carry(ssh, connect(22, jump.address)));
   await once(line.listen(socket), 'listening');
-  return { kind, rig, jump, line, servers };
+  return { kind, rig, jump, line, link, servers };
 }
 
 /**
@@ -43,16 +44,17 @@ export class BehindJumpHost {
   readonly kind: Kind;
   readonly rig: Rig;
   readonly jump: Server;
+  readonly link: Link;
   readonly footprints = new Map<Server, string>();
   access: LabAccess;
   protected readonly checkouts: Lab[];
   readonly #line: Listener;
 
   protected constructor(
-    { kind, rig, jump, line }: Omit<Awaited<ReturnType<typeof startServers>>, 'servers'>,
+    { kind, rig, jump, line, link }: Omit<Awaited<ReturnType<typeof startServers>>, 'servers'>,
     readonly lab: Lab,
   ) {
-    [this.kind, this.rig, this.jump, this.#line] = [kind, rig, jump, line];
+    [this.kind, this.rig, this.jump, this.#line, this.link] = [kind, rig, jump, line, link];
     this.access = new LabAccess(lab);
     this.checkouts = [lab];
     lab.wrapper = WITHOUT_ROOT_AND_ROUTE;

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CountingClient, whileCounting } from '../../labs/counting-client.js';
 import { Lab } from '../../labs/lab.js';
@@ -53,6 +53,13 @@ export class RentedServers extends BehindJumpHost {
   async deploy(servers: readonly Server[], engine: string, by = this.lab, more: object = {}): Promise<string> {
     this.declare(servers, engine, more);
     return await this.deployed(servers, engine, by);
+  }
+
+  /** The size of everything that deploys have compressed for the servers. */
+  compressedBytes(): number {
+    const dir = this.access.environment.paths.images;
+    const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.gz'));
+    return files.reduce((sum, file) => sum + statSync(join(dir, file)).size, 0);
   }
 
   /** Expects that a client of port 8200 of this server loses no write during the work. */
