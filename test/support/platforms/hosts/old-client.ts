@@ -71,6 +71,16 @@ export class OldClient {
     };
   }
 
+  /** Whether a sealed or removed engine answered during the work. */
+  async meetsRemovedNode(work: Promise<unknown>): Promise<boolean> {
+    const ended = Promise.allSettled([work]);
+    const statuses = new Set<number | undefined>();
+    while (!(await Promise.race([ended, delay(PAUSE_MS)])))
+      statuses.add((await this.send('GET', 'sys/health').catch(() => undefined))?.status);
+    this.#agent.destroy();
+    return statuses.has(503) || statuses.has(530);
+  }
+
   #request(method: string, url: string, body: object | undefined): Promise<Answer> {
     const options = {
       method,
