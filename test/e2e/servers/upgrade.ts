@@ -66,10 +66,9 @@ export function upgrade(scenario: Scenario): void {
     const text = await losingNothing(team, () => team.counting(one, deploy));
     expect(text).toContain('for a moment no host may fail');
     expect(text).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause for about 1 s$/ms);
-    expect(
-      text.match(/^ +(step down|restart|rotate the key)\b/gm)?.map((step) => step.trim()),
-      text,
-    ).toEqual(['step down']);
+    // An unplanned election can take the place of the step-down.
+    expect(new Set(text.match(/^ +step down \S+/gm)).size, text).toBeLessThanOrEqual(1);
+    expect(text).not.toMatch(/^ +(restart|rotate the key)\b/m);
     expect(/^Review of .*?^fingerprint /ms.exec(text)?.[0].split('\n').length, text).toBeLessThanOrEqual(30);
     expect(text).not.toContain('corrected');
     // Only what has changed is sent.

@@ -52,7 +52,8 @@ test.each([
     const dir = await emptyProject();
     const { store } = openEnvironment(dir, 'test');
     const node = { ...MACHINE, id: 'a-00000001', address: '127.64.205.1:8210' };
-    const host = { address: '127.64.205.1', port: 1 };
+    const login = { user: null, port: 1, host_key: null, identity_file: null };
+    const host = { ...login, address: '127.64.205.1' };
     await writeSite(store, { type: 'hosts' });
     const enrollment = { instance: host.address, host_key: '', pinned_at: '', claimed: true, released: true };
     await new MachineRegistry(store).add({ ...node, ...enrollment, host, phase });
@@ -60,10 +61,7 @@ test.each([
     await writePeerSeal(store, { ...keys, members: [], exposed: false, replaced: [...replaced] });
     const prior = { ...node, environment: 'test', host: host.address, node_addresses: [node.address], seed: '{}' };
     const resource = called(quorateHostedMachine, hostedMachine, dir);
-    const { state, diagnostics } = await resource.apply(
-      { ...prior, login: { port: host.port }, status: 'running' },
-      null,
-    );
+    const { state, diagnostics } = await resource.apply({ ...prior, login, status: 'running' }, null);
     expect(state, JSON.stringify(diagnostics)).toBeNull();
     expect((await readPeerSeal(store)).exposed).toBe(exposed);
     expect(diagnostics.some(({ summary }) => summary.includes('may still have the key'))).toBe(exposed);
