@@ -101,8 +101,7 @@ describe.runIf(HAS_RIG)('servers with their own certificates and audit files', {
 
   test("clients need only the company's CA, also when they are redirected, and keep their address", async () => {
     const printed = await team.deployed(team.servers, 'openbao@2.7.2');
-    const login = /export VAULT_TOKEN=\$\(.*\)/.exec(printed)?.[0];
-    token = (await team.lab.run('sh', ['-ec', `${login}\necho "$VAULT_TOKEN"`])).stdout;
+    token = await team.bootstrap(printed);
     for (const server of team.servers) {
       const { text } = await get(server, `https://${ownName(server)}:8200/v1/sys/leader`);
       if (JSON.parse(text).is_self) leader = server;

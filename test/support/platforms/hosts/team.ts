@@ -137,8 +137,8 @@ export class Team extends BehindJumpHost {
     return this.healthy(this.servers, `openbao@${this.version}`);
   }
 
-  /** Creates the administrator alice with the line that the first deploy printed, and stores the secret `kept` as her. */
-  async logIn(printed: string): Promise<void> {
+  /** Creates the administrator alice with the line that the first deploy printed. Returns her token. */
+  async bootstrap(printed: string): Promise<string> {
     const words = /`npx quorate (login .*) YOUR-NAME`/.exec(printed)?.[1]?.split(' ') ?? [];
     expect(words, printed).not.toEqual([]);
     offerVaultProvider(join(this.lab.home, '.local/share'));
@@ -146,6 +146,12 @@ export class Team extends BehindJumpHost {
     expect(exitCode, text).toBe(0);
     this.#token = readFileSync(join(this.lab.home, '.vault-token'), 'utf8');
     expect([this.#token, text].map((one) => /\bs\.\w{20}/.test(one))).toEqual([true, false]);
+    return this.#token;
+  }
+
+  /** Does that, and stores the secret `kept` as her. */
+  async logIn(printed: string): Promise<void> {
+    await this.bootstrap(printed);
     this.commit('Add alice');
     // With its own copy of the CA, the client works wherever the store goes.
     const client = this.clone();
