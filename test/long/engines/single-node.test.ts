@@ -28,7 +28,7 @@ describe.each(['vault@1.21.4', 'vault@2.0.1'])('a single node of %s', (vault) =>
     expect(text).toContain(`remove ${before.leader}: ${before.leader} could not follow the new engine`);
     expect(text).not.toContain('step down');
     expect(text, "Quorate's own mounts and policies pass the trial").toMatch(/no break was found(?!;)/);
-    expect(text).not.toContain('check whether clients rely on');
+    expect(text.match(/(?<=check whether clients rely on )\S+/g)).toEqual(['X-Vault-Namespace']);
     expect(await lab.status()).toMatchObject({ voters: 1, cluster_id: before.cluster_id, engine: { name: 'openbao' } });
     expect(writes.acknowledged.length).toBeGreaterThan(50);
     expect(await writes.lost()).toEqual([]);
