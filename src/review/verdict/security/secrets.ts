@@ -9,7 +9,7 @@ import type { Draft } from '../draft.js';
 
 /** Attributes with the name or place of an object, which everybody knows who can see the object. */
 const NAMING =
-  /(?:^|[._])(?:name|id|arn|bucket|region|zone|location|key|user(?:name)?|host|endpoint|address|email|account|project|database)$/;
+  /(?:^|[._])(?:name|id|arn|bucket|region|zone|location|key|user(?:name)?|host|endpoint|address|email|account|project|database|discovery_url|issuer)$/;
 
 /**
  * Paths where a secret appears in clear text. A sensitive variable can hold the name of a database or a zone, so in an
