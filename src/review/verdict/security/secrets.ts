@@ -7,9 +7,9 @@ import { field, isRecord, isUnset } from '../../value/json.js';
 import { anyMarked } from '../../value/marks.js';
 import type { Draft } from '../draft.js';
 
-/** Attributes with the name or place of an object, which everybody knows who can see the object. */
+/** Attributes with the name, place or CA of an object, which everybody knows who can see the object. */
 const NAMING =
-  /(?:^|[._])(?:name|id|arn|bucket|region|zone|location|key|user(?:name)?|host|endpoint|address|email|account|project|database|discovery_url|issuer)$/;
+  /(?:^|[._])(?:name|id|arn|bucket|region|zone|location|key|user(?:name)?|host|endpoint|address|email|account|project|database|discovery_url|discovery_ca_pem|issuer)$/;
 
 /**
  * Paths where a secret appears in clear text. A sensitive variable can hold the name of a database or a zone, so in an
