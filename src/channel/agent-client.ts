@@ -52,6 +52,8 @@ const request = z.object({ machine_id: z.string(), csr: z.string() });
 const RESTART_TIMEOUT_MS = 100_000;
 /** Large archives are read to their end before the answer comes. */
 const VERIFY_TIMEOUT_MS = 30 * 60_000;
+/** A machine that has just booted is busy, and syncs each certificate to its disk. */
+const ENROLLMENT_TIMEOUT_MS = 30_000;
 const PIECE_TIMEOUT_MS = 30_000;
 /** As long as an Instance Connect endpoint keeps a connection. */
 const TRANSFER_TIMEOUT_MS = 60 * 60_000;
@@ -91,11 +93,11 @@ export class AgentClient {
 
   /** A certificate request for the machine's own key. The private key never leaves the machine. */
   async certificateRequest(): Promise<{ machine_id: string; csr: string }> {
-    return request.parse(await this.call({ method: 'GET', path: '/v1/enrolment' }));
+    return request.parse(await this.call({ method: 'GET', path: '/v1/enrolment', timeoutMs: ENROLLMENT_TIMEOUT_MS }));
   }
 
   async enrol(enrolment: Enrolment): Promise<void> {
-    await this.call({ method: 'PUT', path: '/v1/enrolment', body: enrolment });
+    await this.call({ method: 'PUT', path: '/v1/enrolment', body: enrolment, timeoutMs: ENROLLMENT_TIMEOUT_MS });
   }
 
   /** From now on, allows SSH logins with these keys and no others. */

@@ -2,7 +2,9 @@ import { AgentUnreachable, unixChannel } from '../../channel/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type BalancerStatus, balancerStatus } from './status.js';
 
-const TIMEOUT_MS = 2_000;
+const READ_MS = 2_000;
+/** A change is synced to the disk, which may be busy with a new image. */
+const CHANGE_MS = 30_000;
 
 /** Talks to a running balancer over its control socket. Every call throws `QRT-BALANCER-DOWN` when it does not answer. */
 export class BalancerClient {
@@ -29,8 +31,9 @@ export class BalancerClient {
   }
 
   async #call(method: 'GET' | 'PUT' | 'DELETE', path: string, body: unknown, signal?: AbortSignal) {
+    const timeoutMs = method === 'GET' ? READ_MS : CHANGE_MS;
     try {
-      const reply = await unixChannel(this.socket).request({ method, path, body, timeoutMs: TIMEOUT_MS, signal });
+      const reply = await unixChannel(this.socket).request({ method, path, body, timeoutMs, signal });
       if (reply.status !== 200) {
         throw new Error(
           `the load balancer answered ${method} ${path} with ${reply.status}: ${JSON.stringify(reply.body)}`,
@@ -41,7 +44,7 @@ export class BalancerClient {
       if (!(error instanceof AgentUnreachable)) throw error;
       throw new QuorateError(
         'QRT-BALANCER-DOWN',
-        `the load balancer did not answer ${method} ${path} on ${this.socket} within ${TIMEOUT_MS / 1_000} s`,
+        `the load balancer did not answer ${method} ${path} on ${this.socket} within ${timeoutMs / 1_000} s`,
         'Deploy again: a load balancer that has exited is started again with the targets it had.',
         { cause: error },
       );

@@ -40,7 +40,7 @@ export interface BalancerSpec {
 
 /** Linux lets everybody listen from this port on, unless `net.ipv4.ip_unprivileged_port_start` says otherwise. */
 const FIRST_FREE_PORT = 1024;
-const START_DEADLINE_MS = 10_000;
+const START_DEADLINE_MS = 60_000;
 
 /**
  * Starts the balancer of an environment and waits until it answers. If it runs with the same address and options, it is

@@ -48,7 +48,12 @@ export class EmulatedAzure {
     execFileSync('openssl', [...made, '-keyout', key, '-out', cert], { stdio: 'ignore' });
     const pair = { cert: readFileSync(cert), key: readFileSync(key) };
     this.#front = createTlsServer(pair, async (request, response) => {
-      const answer = await (request.headers.host === SIGN_IN ? this.#signIn(request) : this.#vault(request));
+      const answering = request.headers.host === SIGN_IN ? this.#signIn(request) : this.#vault(request);
+      // An engine that is stopped breaks its request off.
+      const answer = await answering.catch((error: unknown) =>
+        error === request.errored ? null : Promise.reject(error),
+      );
+      if (answer === null) return;
       response.writeHead(answer.status, { 'content-type': 'application/json', ...answer.headers });
       response.end(JSON.stringify(answer.body ?? {}));
     });

@@ -272,3 +272,13 @@ test('the log tells when a target changed and why', async () => {
   });
   expect(await readFile(join(record.home, 'balancer.log'), 'utf8')).toContain('"reason":"status 503"');
 });
+
+test('a target is attached although the balancer stalls for longer than a read may take', async () => {
+  const record = await startBalancer((await checkout()).spec);
+  const [balancer, { pid }] = [new BalancerClient(record.socket), await pidOf(record)];
+  process.kill(pid, 'SIGSTOP');
+  const attached = balancer.attach(A, randomMachineAddress());
+  const read = balancer.status().finally(() => process.kill(pid, 'SIGCONT'));
+  await expect(read).rejects.toMatchObject({ code: 'QRT-BALANCER-DOWN' });
+  expect((await attached).targets).toMatchObject([{ id: A }]);
+});
