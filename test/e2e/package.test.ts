@@ -4,6 +4,7 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { execa } from 'execa';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { EVERYTHING } from '../support/everything.js';
 import { CHECKOUT, followReadme, MAIN, Project, pack } from '../support/package/project.js';
 
 const MOST_BYTES = 120e6;
@@ -138,7 +139,7 @@ describe('the package, installed into an empty project', () => {
   });
 });
 
-test('the files for images are the same wherever the package is built', async () => {
+test.runIf(EVERYTHING)('the files for images are the same wherever the package is built', async () => {
   const project = new Project();
   try {
     // Where a package manager builds a dependency that it got from a repository.

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundle } from '../../src/custody/index.js';
 import { httpText } from '../../src/lib/index.js';
+import { EVERYTHING } from '../support/everything.js';
 import { stock, stockBinary, stockEnvironment } from '../support/labs/stock-client.js';
 import { HAS_VOLUMES } from '../support/troubles/host.js';
 import { Scene } from '../support/troubles/scene.js';
@@ -52,9 +53,11 @@ describe('healthy means that clients are served', { timeout: 600_000 }, () => {
     fullAuditVolume(scene),
   );
 
-  test('plans warn of namespaces with their own seal, and status lists the sealed ones', () => sealedNamespace(scene));
+  test.runIf(EVERYTHING)('plans warn of namespaces with their own seal, and status lists the sealed ones', () =>
+    sealedNamespace(scene),
+  );
 
-  test('a secret in a namespace is restored from a snapshot', async () => {
+  test.runIf(EVERYTHING)('a secret in a namespace is restored from a snapshot', async () => {
     const { lab, access } = scene;
     const root = await access.admin((await scene.member('active')).address);
     await root.write('sys/namespaces/shop', {});
@@ -68,9 +71,13 @@ describe('healthy means that clients are served', { timeout: 600_000 }, () => {
     expect(await shop.read('kv/db')).toEqual({ password: 'kept' });
   });
 
-  test('after two nodes are sealed by hand, heal leaves them and a deploy unseals them', () => twoSealed(scene));
+  test.runIf(EVERYTHING)('after two nodes are sealed by hand, heal leaves them and a deploy unseals them', () =>
+    twoSealed(scene),
+  );
 
-  test('status and the next deploy name the Terraform of a killed deploy', () => orphanedTerraform(scene));
+  test.runIf(EVERYTHING)('status and the next deploy name the Terraform of a killed deploy', () =>
+    orphanedTerraform(scene),
+  );
 
   test('the cluster is healthy afterwards, and no client has read an old value', () => scene.expectWhole());
 });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe } from 'vitest';
+import { EVERYTHING } from '../support/everything.js';
 import { ENGINE } from '../support/labs/engine.js';
 import { SERVERS } from '../support/labs/platform.js';
 import { Team } from '../support/platforms/hosts/team.js';
@@ -38,9 +39,11 @@ describe.runIf(isPossible)('the stack of init --hosts on three servers behind a 
   sharing(scenario);
   recovery(scenario);
   upgrade(scenario);
-  mistakes(scenario, 2, 'unchanged');
-  mistakes(scenario, 3, 'reverted');
-  powerCut(scenario);
+  if (EVERYTHING) {
+    mistakes(scenario, 2, 'unchanged');
+    mistakes(scenario, 3, 'reverted');
+    powerCut(scenario);
+  }
   lostServer(scenario);
   destroy(scenario);
 });

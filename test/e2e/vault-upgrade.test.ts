@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../src/schema/index.js';
+import { EVERYTHING } from '../support/everything.js';
 import type { Outcome } from '../support/labs/lab.js';
 import { MOUNT } from '../support/labs/lab-access.js';
 import { NumberedWrites } from '../support/labs/numbered-writes.js';
@@ -130,7 +131,7 @@ describe('the approved upgrade', () => {
   });
 });
 
-test('a deploy moves the cluster from Vault to OpenBao, with its data', async () => {
+test.runIf(EVERYTHING)('a deploy moves the cluster from Vault to OpenBao, with its data', async () => {
   const { cluster_id } = await lab.status();
   const { text } = await lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' });
   expect(text).toMatch(/vault 1\.19\.0 → openbao 2\.7\.2.*no way back/);
@@ -140,4 +141,4 @@ test('a deploy moves the cluster from Vault to OpenBao, with its data', async ()
   expect(await shared.get('before the upgrade')).toBe('is kept');
 });
 
-describe('the review of an edited stack', () => edits(shared));
+describe.runIf(EVERYTHING)('the review of an edited stack', () => edits(shared));

@@ -2,7 +2,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /**
  * Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this.
- * `servers` builds the stock system that `machines` uses, so that starts later and finds it in the cache.
+ * `servers` builds the stock system that `adopt-in-place` uses, so that starts later and finds it in the cache.
  */
 const LONG = [
   'unit/property/laws',
@@ -12,7 +12,6 @@ const LONG = [
   'e2e/day-two',
   'e2e/vault-upgrade',
   'e2e/nspawn',
-  'e2e/machines',
   'e2e/adopt-in-place',
   'e2e/served',
   'e2e/new-release',

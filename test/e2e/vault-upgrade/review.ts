@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { EVERYTHING } from '../../support/everything.js';
 import type { Outcome } from '../../support/labs/lab.js';
 import type { SharedLab } from '../../support/labs/shared-lab.js';
 
@@ -51,7 +52,7 @@ export function reviews({ lab }: SharedLab): void {
     expect(two.stdout).toBe(one.stdout);
   });
 
-  test('is never green when Terraform was told not to refresh', async () => {
+  test.runIf(EVERYTHING)('is never green when Terraform was told not to refresh', async () => {
     const variables = { ...NEW, TF_CLI_ARGS_plan: '-refresh=false' };
     const outcome = await review(['--stack', lab.environment], variables);
     expect(outcome.exitCode, outcome.text).toBe(3);

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { EVERYTHING } from '../support/everything.js';
-import { OwnMachines } from '../support/labs/own-machines.js';
-import { SERVERS } from '../support/labs/platform.js';
-import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
-import { HAS_RIG } from '../support/stock/rig.js';
+import { OwnMachines } from '../../support/labs/own-machines.js';
+import { SERVERS } from '../../support/labs/platform.js';
+import { HAS_QEMU } from '../../support/qemu/virtual-machine.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
 
 const KINDS = [
   { kind: 'nspawn', server: 'rig_server', runs: HAS_RIG, timeout: 900_000 },
@@ -52,7 +51,7 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
       ]);
     });
 
-    test.runIf(EVERYTHING)('replaces the leader when it has lost its power, and loses no write', async () => {
+    test('replaces the leader when it has lost its power, and loses no write', async () => {
       const { leader } = await own.healthy();
       await own.whileCounting(async () => {
         await own.rig.cutPower(own.nameOf(leader));
@@ -63,14 +62,14 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
       nodes = after;
     });
 
-    test.runIf(EVERYTHING)('would replace servers that their provider changes in place', async () => {
+    test('would replace servers that their provider changes in place', async () => {
       const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: { LABEL: '-larger' } });
       expect(text.match(new RegExp(`(?:destroy \\+ create|update) ${server}`, 'g')), text).toEqual(
         Array(3).fill(`destroy + create ${server}`),
       );
     });
 
-    test.runIf(EVERYTHING)('is upgraded blue/green, and loses no write', async () => {
+    test('is upgraded blue/green, and loses no write', async () => {
       await own.whileCounting(() => own.deploy({ ENGINE: 'openbao@2.7.2' }));
       expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
       expect((await own.healthy()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
