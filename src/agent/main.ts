@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -54,7 +54,9 @@ import { keepReplicating } from './snapshots/keep-replicating.js';
 import { keepTaking } from './snapshots/keep-taking.js';
 import { Replicas } from './snapshots/replicas.js';
 import { AgentMemory, inForce, signatureOf } from './state.js';
+import { systemReader } from './system.js';
 import { NodeFaults } from './watch/faults.js';
+import { handOver } from './watch/hand-over.js';
 import { keepWatching } from './watch/keep-watching.js';
 import { haltIfSuperseded, keepWatchingSites } from './watch/sites.js';
 
@@ -101,6 +103,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
     template: readFileSync(join(image, 'templates', 'engine.hcl.hbs'), 'utf8'),
     engine: new OwnEngine(home, identity),
     version: manifest.digest.slice(7, 19),
+    ...(layout && { system: systemReader(manifest) }),
     snapshots: null,
     replicas: new Replicas(home),
     changes: new Serializer(),
@@ -124,7 +127,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
   const refused = (reason: string) => log.warn({ reason }, 'the engine did not get its cloud credentials');
   const cloud = cloudOf(identity);
   if (cloud) await giveEngineItsTokens(cloud, refused);
-  process.once('SIGTERM', () => void shutDown(node, socket));
+  process.once('SIGTERM', () => void shutDown(node, socket, layout));
   await haltIfSuperseded(node);
   await boot(node);
   keepAuditBounded(node);
@@ -188,7 +191,10 @@ function keepUnsealed(node: Node): void {
   setInterval(renew, RENEWAL_MS).unref();
 }
 
-async function shutDown(node: Node, socket: string): Promise<void> {
+async function shutDown(node: Node, socket: string, layout?: MachineLayout): Promise<void> {
+  // The agent's unit creates this file when the whole system stops.
+  if (layout && existsSync(join(layout.run, 'shutdown')))
+    await handOver(node).catch((error) => node.log.warn({ reason: reasonOf(error) }, 'leadership was not handed over'));
   await node.supervisor.agentEnds();
   rmSync(socket, { force: true });
   process.exit(0);

@@ -10,6 +10,7 @@ import {
   peerKeysNeeded,
   SERVING_CODES,
   type SnapshotState,
+  type SystemState,
   slownessOf,
 } from '../protocol/index.js';
 import type { AuditShipper } from './audit/ship.js';
@@ -39,6 +40,8 @@ export interface Node {
   readonly plugins: readonly ImagePlugin[];
   readonly template: string;
   readonly version: string;
+  /** Only where systemd runs the node. */
+  readonly system?: () => SystemState;
   /** State of the scheduled snapshots; null while this node does not lead. */
   snapshots: SnapshotState | null;
   /** The newest snapshot on this disk, while this node does not lead. */

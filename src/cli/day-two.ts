@@ -22,6 +22,8 @@ export interface DayTwoCommand<R> {
   readonly render: (result: R) => string;
   /** The error of a part that failed without stopping the others. It follows the result, and sets the exit code. */
   readonly failure?: () => Error | undefined;
+  /** Shows progress also with `--json`, where a person may have to act on it. @default false */
+  readonly alwaysReports?: boolean;
 }
 
 /** Adds `--plan`, `--json` and the exit codes to a command that changes a running cluster. */
@@ -38,13 +40,13 @@ export function runDayTwo<R>(
   io: CommandIO,
   name: string,
   { plan, json }: DayTwoOptions,
-  { kind, prepare, render, failure }: DayTwoCommand<R>,
+  { kind, prepare, render, failure, alwaysReports }: DayTwoCommand<R>,
 ): Promise<void> {
   return runCommand(io, EXIT.failed, async () => {
     const { environment, spec } = await deployed(io.cwd, name);
     const preparation = await prepare(environment, spec);
     await interruptible(async (signal) => {
-      const progress = json ? () => undefined : io.note;
+      const progress = json && !alwaysReports ? () => undefined : io.note;
       if (plan) {
         const steps = await foresee(environment, spec, kind, preparation, signal, progress);
         io.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));

@@ -8,6 +8,7 @@ import type { RestoreDrill } from '../operations/drills/restore-record.js';
 import { seconds } from '../schema/index.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand } from './exit.js';
+import { renderWrites } from './render/writes.js';
 
 /** `quorate drill failover|partition|reboot|restore|heal ENV` */
 export function drillCommand(io: CommandIO = processIO): Command {
@@ -73,13 +74,7 @@ function render({
       ? `${before} leads on`
       : `${after} led ${after === before ? 'again ' : ''}after ${seconds(leader_ms)}`;
   const lines = [`${drill} of ${struck.join(', ')}: ${led}, healthy again ${seconds(whole_ms)} after the fault ended`];
-  if (writes?.problem != null) lines.push(writes.problem);
-  else if (writes) {
-    lines.push(
-      `write gap ${writes.gap_ms === null ? 'unknown' : seconds(writes.gap_ms)}, ${writes.failed} of ${writes.writes} writes without retry failed, ${writes.lost} acknowledged writes lost`,
-    );
-  }
-  return lines.join('\n');
+  return [...lines, ...renderWrites(writes)].join('\n');
 }
 
 /** `quorate drill restore ENV` */

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import { Command, InvalidArgumentError } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 
@@ -39,4 +39,13 @@ export function withExitCodes(command: Command, meanings: Readonly<Record<number
 /** A command whose first argument is an environment. */
 export function environmentCommand(name: string, example = 'lab'): Command {
   return new Command(name).argument('<environment>', `environment, for example ${example}`);
+}
+
+/** A parser for an option whose value is a number of this unit. */
+export function numberOf(unit: string, least: number, most: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text);
+    if (text.trim() !== '' && value >= least && value <= most) return value;
+    throw new InvalidArgumentError(`Expected ${unit} from ${least} to ${most}.`);
+  };
 }

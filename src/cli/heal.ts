@@ -1,15 +1,18 @@
+import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type Environment, environmentOf, findProjectDir } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
+import { readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/heal/notify.js';
+import { Routine } from '../operations/heal/routine.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
-import { reasonOf } from '../schema/index.js';
-import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
+import { hostingOf } from '../operations/reboot/reboot.js';
+import { EXIT, environmentCommand, numberOf, runCommand, withExitCodes } from './exit.js';
 
-const POLL_MS = 30_000;
 const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 /** As a plan that the review blocks. */
 const REFUSED = 4;
 
@@ -19,52 +22,53 @@ interface Options {
   readonly window?: HealingRules['window'];
   readonly watch: boolean;
   readonly install: boolean;
+  readonly routine: boolean;
+  readonly interval: number;
+  readonly reboot: boolean;
+  readonly drillEvery: number;
+  readonly webhookFile?: string;
+  readonly webhookFormat: Webhook['format'];
+  readonly heartbeatFile?: string;
 }
 
 const HELP = `
-Applies the configuration of the last deploy again, but only if the plan does nothing except replace machines that their
-platform reports as stopped or gone. While all machines run, it repairs members whose engines have stopped, do not
-replicate, or cannot use their data. Anything else (drift, an unfinished rollout, a pause, a lost quorum) is only
-reported. It needs no checkout of the project: a \`cdktf.json\` that specifies the environment's store is enough.
-
-Run it as a systemd service, which --install writes, or every few minutes as a scheduled job.`;
+Replaces machines that their platform reports as stopped or gone, as the last deploy made them, and repairs members.
+Anything else (drift, an unfinished rollout, a pause, a lost quorum) is only reported. With --watch or --routine it also
+renews certificates and restores the newest backup in the sandbox. It never changes the engine's version.`;
 
 /** `quorate heal ENV`: replaces lost machines without a person. */
 export function healCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('heal', 'prod')
-    .description('replace machines of the last deploy that are lost, repair members, and change nothing else')
-    .option('--patience <minutes>', 'how long a machine has to be lost before it is replaced', minutes, 5)
-    .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
+    .description('repair the cluster; as a service, also do its routine work and report what needs a person')
     .option(
-      '--window <from-to>',
-      'replace only in this window (UTC, 22:00-05:00), as long as the cluster can survive another loss',
-      windowOf,
+      '--patience <minutes>',
+      'how long a loss lasts before it is repaired, and a problem before it is reported',
+      numberOf('minutes', 0, 1_440),
+      5,
     )
-    .option('--watch', 'check every 30 seconds until Ctrl-C', false)
+    .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
+    .option('--window <from-to>', 'time for reboots, and for replacements that can wait (UTC, 22:00-05:00)', windowOf)
+    .option('--watch', 'repeat --routine until Ctrl-C', false)
+    .option('--interval <seconds>', 'pause between two checks', numberOf('seconds', 1, 3_600), 30)
+    .option('--routine', 'also do the routine work that is due, for a scheduled job', false)
+    .addOption(ofRoutine('--reboot', 'within --window, reboot a server that needs it').default(false))
+    .addOption(
+      ofRoutine('--drill-every <days>', 'time between restore drills; 0 for none')
+        .argParser(numberOf('days', 0, 366))
+        .default(7),
+    )
+    .addOption(ofRoutine('--webhook-file <file>', 'file with a URL to post to when a problem begins or ends'))
+    .addOption(
+      new Option('--webhook-format <format>', 'slack also fits Mattermost').choices(WEBHOOK_FORMATS).default('json'),
+    )
+    .addOption(ofRoutine('--heartbeat-file <file>', 'file with a URL to request after every check'))
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addHelpText('after', HELP)
-    .action((name: string, options: Options) =>
-      runCommand(io, EXIT.failed, async () => {
-        const environment = environmentOf(io.cwd, name);
-        if (options.install) return install(io, environment, options);
-        const { patience, most, window = null, watch } = options;
-        const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window };
-        if (!watch) return { ...EXIT, refused: REFUSED }[await heal(io, environment, rules)];
-        await interruptible(async (signal) => {
-          let reported = '';
-          const note = (text: string) => {
-            if (text !== reported) io.note(text);
-            reported = text;
-          };
-          while (!signal.aborted) {
-            // Whatever goes wrong now may be right at the next poll.
-            await heal({ ...io, note }, environment, rules).catch((error: unknown) => note(reasonOf(error)));
-            await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
-          }
-        });
-        return EXIT.done;
-      }),
-    );
+    .action((name: string, options: Options, self: Command) => {
+      if (options.reboot && !options.window)
+        self.error('error: --reboot needs --window, for example --window 02:00-05:00');
+      return runCommand(io, EXIT.failed, () => run(io, environmentOf(io.cwd, name), options));
+    });
   return withExitCodes(command, {
     0: 'healthy, repaired, or still waiting for a machine to come back',
     1: 'failed',
@@ -72,8 +76,44 @@ export function healCommand(io: CommandIO = processIO): Command {
   });
 }
 
+function ofRoutine(flags: string, description: string): Option {
+  return new Option(flags, description).implies({ routine: true });
+}
+
+async function run(io: CommandIO, environment: Environment, options: Options): Promise<number> {
+  const { patience, most, window = null, reboot, drillEvery, webhookFile, heartbeatFile } = options;
+  const urlIn = (option: string, file?: string) =>
+    file === undefined ? undefined : readUrl(option, resolve(io.cwd, file));
+  const url = await urlIn('--webhook-file', webhookFile);
+  const webhook = url === undefined ? undefined : { url, format: options.webhookFormat };
+  const recipients = { webhook, heartbeat: await urlIn('--heartbeat-file', heartbeatFile) };
+  // A running service has to outlast a store that is down.
+  if (reboot && !options.watch) await hostingOf(environment);
+  if (options.install) return install(io, environment, options);
+  const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window, reboot, drillMs: drillEvery * DAY_MS };
+  const codes = { ...EXIT, refused: REFUSED };
+  if (!options.watch && !options.routine) return codes[await heal(io, environment, rules)];
+  // A line of the previous check is not repeated.
+  let [previous, current] = [new Set<string>(), new Set<string>()];
+  const note = (text: string) => {
+    if (!previous.has(text)) io.note(text);
+    current.add(text);
+  };
+  const routine = new Routine({ ...io, note }, environment, rules, recipients);
+  return await interruptible(async (signal) => {
+    if (!options.watch) return codes[await routine.pass(signal)];
+    while (!signal.aborted) {
+      await routine.pass(signal);
+      [previous, current] = [current, new Set()];
+      await delay(options.interval * 1_000, undefined, { signal }).catch(() => undefined);
+    }
+    return EXIT.done;
+  });
+}
+
 /** Writes the service; to start it is left to a person, who sees the file first. */
-function install({ cwd, env, note }: CommandIO, { name }: Environment, { patience, most, window }: Options): number {
+function install({ cwd, env, note }: CommandIO, { name }: Environment, options: Options): number {
+  const { patience, most, window, webhookFile, heartbeatFile } = options;
   const service = serviceOf({
     environment: name,
     dir: findProjectDir(cwd),
@@ -82,6 +122,10 @@ function install({ cwd, env, note }: CommandIO, { name }: Environment, { patienc
       process.argv[1] ?? '',
       ...['heal', name, '--watch', '--patience', `${patience}`, '--most', `${most}`],
       ...(window ? ['--window', `${timeOf(window.from)}-${timeOf(window.to)}`] : []),
+      ...['--interval', `${options.interval}`, '--drill-every', `${options.drillEvery}`],
+      ...(options.reboot ? ['--reboot'] : []),
+      ...(webhookFile ? ['--webhook-file', resolve(cwd, webhookFile), '--webhook-format', options.webhookFormat] : []),
+      ...(heartbeatFile ? ['--heartbeat-file', resolve(cwd, heartbeatFile)] : []),
     ],
     env,
     isRoot: process.getuid?.() === 0,
@@ -92,12 +136,6 @@ function install({ cwd, env, note }: CommandIO, { name }: Environment, { patienc
     [`${service.file} was written. It inherits only PATH from your shell. Start it:`, ...service.start].join('\n  '),
   );
   return EXIT.done;
-}
-
-function minutes(text: string): number {
-  const value = Number(text);
-  if (text.trim() !== '' && value >= 0 && value <= 1_440) return value;
-  throw new InvalidArgumentError('Expected minutes from 0 to 1440.');
 }
 
 function count(text: string): number {

@@ -40,6 +40,10 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'change a stack to the newest safe release of its engine, and show the review',
       async (io) => (await import('./upgrade.js')).upgradeCommand(io),
     ],
+    reboot: [
+      'patch and reboot the servers, one at a time',
+      async (io) => (await import('./reboot.js')).rebootCommand(io),
+    ],
     plan: ['show what would be done to the membership', async (io) => (await import('./plan.js')).planCommand(io)],
     watch: ['follow an operation live', async (io) => (await import('./watch.js')).watchCommand(io)],
     peers: [

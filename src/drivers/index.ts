@@ -14,6 +14,7 @@ export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { blockedSources } from './hosted/reachability.js';
 export { assertHostReady, hostProblems } from './hosted/requirements.js';
+export { ServerSystem } from './hosted/server-system.js';
 export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';
 export { swapRisks } from './hosted/swap.js';

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
-import type { MachineRecord } from '../drivers/index.js';
+import type { MachineRecord, ServerSystem } from '../drivers/index.js';
 import type { ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
 
@@ -116,6 +116,8 @@ export interface Hosting {
   isOn(id: string, host: Host, signal: AbortSignal): Promise<boolean>;
   /** Whether the machine shuts out a server that was added while its own was off. {@link start} corrects that. */
   lacksMembers(id: string): Promise<boolean>;
+  /** Works on the operating system of the machine's server. @throws QuorateError of the login */
+  onServer<T>(id: string, work: (system: ServerSystem) => Promise<T>, signal: AbortSignal): Promise<T>;
   /** Records another login to the machine's server. */
   logIn(id: string, host: Host): Promise<void>;
   /** Deletes all that its server has of a machine. The caller has to know that this is safe. */

@@ -10,6 +10,7 @@ import { peerSealStatus } from './peer-seal.js';
 import { sealType } from './seals.js';
 import { auditFileFailures } from './server-files.js';
 import { snapshotId, snapshotKind, snapshotManifest, snapshotState } from './snapshots.js';
+import { systemState } from './system.js';
 
 /** Where the engine's API listener stands: `closed` demands the agent's own certificate, `public` serves clients. */
 export const listenerMode = z.enum(['closed', 'public']);
@@ -102,6 +103,8 @@ export const RAFT_KEYS_PATH = 'sys/raw/core/raft/tls';
 export const agentStatus = z.object({
   identity: identityDocument,
   agent: z.object({ version: z.string(), pid: z.number(), memory_bytes: z.number(), time: z.string() }),
+  /** Left out by a lab's processes, and by agents of earlier versions. */
+  system: systemState.optional(),
   enrolled: z.boolean(),
   configuration: z.object({
     /** `digestOf` the runtime configuration that was delivered last, null before the first. */

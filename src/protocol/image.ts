@@ -86,6 +86,8 @@ export const imageManifest = z.object({
   agent: z.object({ file: z.string(), sha256: z.string() }),
   /** The engine's plugins, if there are any. */
   plugins: z.array(imagePlugin).optional(),
+  /** The day on which the project last asked for current packages, if it did. */
+  updated: z.string().optional(),
   files: z.record(z.string(), z.string()),
   /** Only for machine images, in the manifest that is beside the root file system. */
   machine: z

@@ -25,6 +25,7 @@ export * from './server-files.js';
 export * from './slowness.js';
 export * from './snapshot-replicas.js';
 export * from './snapshots.js';
+export * from './system.js';
 export * from './trial.js';
 export * from './version.js';
 export * from './virtual-ip.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { engineName, snapshotState, visible } from '../protocol/index.js';
+import { engineName, snapshotState, systemState, visible } from '../protocol/index.js';
 
 /** State of a node as an operator names it. */
 export const nodeState = z.enum(['active', 'standby', 'sealed', 'uninitialized', 'removed', 'down', 'unknown']);
@@ -55,6 +55,8 @@ export const statusReport = z.object({
       host: z.string().optional(),
       version: z.string().nullable(),
       image: z.string().nullable(),
+      /** Its operating system, if its agent reports it. */
+      system: systemState.optional(),
       state: nodeState,
       voter: z.boolean(),
       /** Set for a node in the site that does not lead: it is meant to have no vote. */

@@ -10,6 +10,7 @@ import { destroy, firstDeploy } from './servers/deploy.js';
 import { isolation } from './servers/isolation.js';
 import { lostServer, powerCut } from './servers/losses.js';
 import { mistakes } from './servers/mistakes.js';
+import { reboots } from './servers/reboots.js';
 import { recovery } from './servers/recovery.js';
 import type { Scenario } from './servers/scenario.js';
 import { sharing } from './servers/sharing.js';
@@ -44,6 +45,7 @@ describe.runIf(isPossible)('the stack of init --hosts on three servers behind a 
     mistakes(scenario, 3, 'reverted');
     powerCut(scenario);
   }
+  reboots(scenario);
   lostServer(scenario);
   destroy(scenario);
 });

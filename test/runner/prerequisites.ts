@@ -7,6 +7,7 @@ import { HAS_CLOUD_PROVIDERS } from '../support/clouds/providers.js';
 import { HAS_POSTGRES } from '../support/configuration/postgres.js';
 import { HAS_VAULT_PROVIDER } from '../support/configuration/provider.js';
 import { hasVault } from '../support/engine/test-engine.js';
+import { HAS_ACME } from '../support/labs/acme.js';
 import { HAS_SLAPD } from '../support/labs/directory.js';
 import { NEWEST } from '../support/labs/newest.js';
 import { hasPython } from '../support/labs/python.js';
@@ -52,6 +53,7 @@ const LONG = [
   [HAS_POSTGRES, 'database credentials', 'apt-get install postgresql'],
   [CONSUL !== undefined, 'Consul storage', BY_SET_UP],
   [HAS_APT, 'Ceph', 'use Debian 12'],
+  [HAS_ACME, 'ACME', 'apt-get install pebble lego'],
   [HAS_SLAPD, 'LDAP', 'apt-get install slapd'],
 ] as const;
 

@@ -9,6 +9,7 @@ import { signatureOf } from '../state.js';
 /** What a node's status says of the files on its disk. */
 type OwnFiles = Pick<
   AgentStatus,
+  | 'system'
   | 'disk'
   | 'data_bytes'
   | 'enrolled'
@@ -34,6 +35,7 @@ function read(node: Node): OwnFiles {
   const { supervisor, memory } = node;
   const state = memory.get();
   return {
+    system: node.system?.(),
     disk: diskOf(node),
     ...dataOf(node),
     enrolled: isEnrolled(node),

@@ -1,5 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { backgroundKind, hasSecondary, isSecondary, lifetimeLeft } from '../../protocol/index.js';
+import { backgroundKind, endsOfSupport, hasSecondary, isSecondary, lifetimeLeft } from '../../protocol/index.js';
 import { status } from '../commands/status.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
@@ -54,6 +54,14 @@ const namesCertificateLeft = gauge(
 );
 const diskFree = gauge('quorate_disk_free_bytes', "Free space on the disk with the engine's data");
 const diskSize = gauge('quorate_disk_size_bytes', "Size of the disk with the engine's data");
+const rebootPending = gauge('quorate_reboot_pending', '1 while an installed update waits for a reboot');
+const packagesBuilt = gauge('quorate_packages_newest_seconds', 'The day of the newest package, seconds since 1970');
+const supportEnd = new Gauge({
+  name: 'quorate_support_end_seconds',
+  help: "When the security updates of the operating system or the agent's runtime end, seconds since 1970",
+  labelNames: ['part'],
+  registers: [registry],
+});
 
 const snapshotPeriod = gauge('quorate_snapshot_period_seconds', 'Time between two scheduled snapshots; 0 for none');
 const snapshotTaken = gauge(
@@ -108,6 +116,11 @@ export async function metrics(node: Node): Promise<string> {
   for (const { kind, count } of rest.background?.failures ?? []) background.inc({ kind }, count);
   setKnown(diskFree, rest.disk?.free_bytes);
   setKnown(diskSize, rest.disk?.size_bytes);
+  const { system } = rest;
+  setKnown(rebootPending, system && Number(system.reboot_pending));
+  setKnown(packagesBuilt, system?.packages_of ? Date.parse(system.packages_of) / 1000 : null);
+  supportEnd.reset();
+  for (const { part, end } of system ? endsOfSupport(system) : []) supportEnd.set({ part }, Date.parse(end) / 1000);
   restarts.set(engine.restarts);
   appliedIndex.set(engine.applied_index ?? 0);
   certificateEnd.set(rest.certificate ? Date.parse(rest.certificate.not_after) / 1000 : 0);

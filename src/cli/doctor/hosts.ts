@@ -7,6 +7,7 @@ import {
   hostProblems,
   missingNft,
   rejectedRedirect,
+  ServerSystem,
   swapRisks,
 } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
@@ -20,6 +21,7 @@ import {
   reasonOf,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
+import { automaticReboots } from './automatic-reboots.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 import { wrappingIn } from './wrapping.js';
 
@@ -66,6 +68,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   const wrapping = wrappingIn(configuration);
   const logIn: LogIn = ({ login, address }, work) =>
     HostShell.on({ ...login, address }, { project, patient: true }, work);
+  const reboots = new Map(stack.locals.quorate_hosts.map(({ address }): [string, string | null] => [address, null]));
   const check = async (host: Declared): Promise<Finding[]> => {
     const { address, login, node_addresses: addresses } = host;
     const name = `host ${address}`;
@@ -78,6 +81,7 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
     const swap = (await logIn(host, swapRisks)).map(({ problem, fix }) => warn(`swap ${address}`, problem, fix));
+    reboots.set(address, await logIn(host, (shell) => new ServerSystem(shell).automaticReboot()));
     if (addresses.length > 1) return [ok(name, fit), ...swap];
     const fix = 'A second address in `nodeAddresses` enables blue/green upgrades.';
     return [warn(name, `${fit}, but not a second one during an upgrade`, fix), ...swap];
@@ -89,7 +93,11 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
   );
   const found = await Promise.all(hosts.map((host) => check(host).catch(failure(`host ${host.address}`))));
   const fit = hosts.filter((host, at) => host.node_addresses.some(hasPortBlock) && found[at]?.every(isNoFailure));
-  return [...found.flat(), ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), services?.port, logIn))];
+  return [
+    ...found.flat(),
+    ...automaticReboots(machines.environment, reboots),
+    ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), services?.port, logIn)),
+  ];
 }
 
 const NOTE_AFTER_MS = 2_000;

@@ -20,6 +20,7 @@ export function renderStatus(report: Status, paint: Paint = plain, now = Date.no
     ...headline(report, paint),
     '',
     ...nodes(report, paint),
+    ...systems(report, now),
     ...balancer(report, paint),
     ...virtualIp(report),
     ...snapshots(report),
@@ -82,6 +83,19 @@ function nodes(report: StatusReport, paint: Paint): string[] {
     node.lag === null ? '-' : `${node.lag} behind`,
   ]);
   return table(['NODE', 'STATE', 'VOTE', 'VERSION', 'ADDRESS', 'ZONE', 'LOG'], rows, paint);
+}
+
+function systems({ nodes }: StatusReport, now: number): string[] {
+  const idsByText = new Map<string, string[]>();
+  for (const { id, system } of nodes) {
+    if (!system) continue;
+    const { name, packages_of: day } = system;
+    const text = `${name}, ${day === null ? 'packages of unknown age' : `newest package ${daysAgo(day, now)}`}`;
+    idsByText.set(text, [...(idsByText.get(text) ?? []), id]);
+  }
+  return [...idsByText].map(
+    ([text, ids]) => `system${ids.length < nodes.length ? ` of ${ids.join(', ')}` : ''}: ${text}`,
+  );
 }
 
 function balancer(report: StatusReport, paint: Paint): string[] {

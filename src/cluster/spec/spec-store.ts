@@ -33,7 +33,7 @@ export async function deployedBefore(store: EnvironmentStore, attribute: keyof C
 }
 
 /** Raised with every change of Quorate's own policies and roles. `long/released` checks that. */
-const POLICY_REVISION = 3;
+const POLICY_REVISION = 4;
 const recordedRevision = z.object({ policy_revision: z.number().default(0) });
 
 /** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */

@@ -208,6 +208,7 @@ function nodesOf(observation: Observation, voters: ReadonlySet<string>): StatusR
       state: stateOf(node, hasLeft(observation.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
       voter: voters.has(node.machine.id),
       ...(isNonVoter(node.machine.id, observation.observed.opState) && { follower: true as const }),
+      ...(node.status?.system && { system: node.status.system }),
       applied_index: index,
       lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     };

@@ -56,6 +56,8 @@ const agentRules: PolicyRules = {
   'sys/mounts': ['read'],
   'sys/leases/count': ['read'],
   'sys/leases': ['read', 'sudo'],
+  // Before its machine shuts down.
+  'sys/step-down': ['update', 'sudo'],
 };
 
 /**

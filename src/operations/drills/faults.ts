@@ -24,7 +24,7 @@ function faultsOf(environment: Environment): Faults {
 
 function writesOf(measurement: WriteMeasurement): Writes {
   return {
-    start: () => measurement.start(),
+    start: () => void measurement.start(),
     stop: async () => {
       const { writes, failed, lost, gap, problem } = reportCanary(await measurement.stop());
       return { writes, failed, lost, gap_ms: gap && Math.round(gap.ms), problem };

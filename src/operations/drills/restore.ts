@@ -6,6 +6,7 @@ import {
   assertSecretsSaved,
   confirmedKeys,
   ensureLocalOrNewer,
+  findStored,
   type JobContext,
   newestStored,
   readPlanContext,
@@ -26,9 +27,10 @@ type RunContext = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
  * Restores the newest snapshot into a single engine that can only reach the seal, checks that everything is there, and
  * removes the engine. The cluster is not changed, except that the first drill writes a canary to it.
  *
+ * @param keepsCopy false deletes the snapshot's download after a drill that succeeds, if a machine still has it
  * @throws QuorateError `QRT-FENCE` when no fence is possible, `QRT-DRILL` when something is missing in the copy
  */
-export function restoreDrillJob(environment: Environment): Preparation<RestoreDrill> {
+export function restoreDrillJob(environment: Environment, { keepsCopy = true } = {}): Preparation<RestoreDrill> {
   return async ({ access, spec }): Promise<Job<RestoreDrill>> => {
     assertLinux();
     const { store } = environment;
@@ -62,10 +64,13 @@ export function restoreDrillJob(environment: Environment): Preparation<RestoreDr
         if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
         // The snapshot may be older than what the cluster is about to lose.
         await assertSecretsSaved(ctx);
+        const local = (await access.snapshots.list()).map(({ id }) => id);
         const held = await ensureLocalOrNewer(access, manifest);
         const opening = held.id === manifest.id ? shares : await sharesForCopy(ctx, held);
         drill = await exercise(ctx, environment, canary, { manifest: held, shares: opening });
         await keepDrill(store, drill);
+        if (keepsCopy || local.includes(held.id)) return;
+        if ((await findStored(access, held.id)).machines.length > 0) await access.snapshots.remove(held.id);
       },
     };
     return {

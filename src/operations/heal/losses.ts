@@ -116,7 +116,7 @@ export function notStarted(
     .map(({ id }) => id);
 }
 
-function isWithin({ from, to }: NonNullable<HealingRules['window']>, now: number): boolean {
+export function isWithin({ from, to }: NonNullable<HealingRules['window']>, now: number): boolean {
   const time = new Date(now);
   const minute = time.getUTCHours() * 60 + time.getUTCMinutes();
   return from <= to ? minute >= from && minute < to : minute >= from || minute < to;

@@ -29,7 +29,7 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
     : join(env['XDG_CONFIG_HOME'] || join(env['HOME'] ?? '', '.config'), 'systemd/user');
   const lines = [
     '[Unit]',
-    `Description=Replace lost machines of ${environment}`,
+    `Description=Repairs and routine work of ${environment}`,
     ...(isRoot ? ['Wants=network-online.target', 'After=network-online.target'] : []),
     '',
     '[Service]',

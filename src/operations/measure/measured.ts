@@ -74,7 +74,7 @@ class Measurement {
     if (!this.#begun) {
       this.#begun = true;
       this.#watch.start();
-      this.#writes?.start();
+      void this.#writes?.start();
     }
     this.#writes?.follow(step);
   }

@@ -31,11 +31,13 @@ export class WriteMeasurement {
     return new WriteMeasurement(environment, spec, signal);
   }
 
-  start(): void {
+  /** Resolves when the first write is on its way. Never rejects. */
+  async start(): Promise<void> {
     this.#canary = this.#begin().catch((error: unknown) => {
       this.#problem = `The measurement could not begin: ${reasonOf(error)}.`;
       return null;
     });
+    await this.#canary;
   }
 
   /** Adapts to the step that begins: measures more often while leadership moves. */

@@ -23,6 +23,7 @@ import { lastDrill } from '../drills/restore-record.js';
 import { endpointNotes } from './endpoint.js';
 import { withFindings } from './findings.js';
 import { returnedProcesses } from './old-process.js';
+import { systemAdvice } from './system-advice.js';
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
@@ -84,7 +85,9 @@ export async function readStatus(
       ...(isOlder ? [newerSettings(report.environment)] : []),
       ...notes,
       ...endpointNotes(observed.spec),
-      ...nodeUrlProblems(observed.spec, observed.urls).map(({ code, message, fix }) => `${code}: ${message}. ${fix}`),
+      ...[...nodeUrlProblems(observed.spec, observed.urls), ...systemAdvice(report.environment, report.nodes, now)].map(
+        ({ code, message, fix }) => `${code}: ${message}. ${fix}`,
+      ),
     ],
   };
 }

@@ -6,10 +6,12 @@ import {
   type NodeOnHost,
   newMachineId,
   nodesOnHost,
+  ServerSystem,
 } from '../../drivers/index.js';
+import { hasTerminal } from '../../lib/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
-import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
+import { type HostAddresses, type HostedRequest, type Hosting, noMachine } from '../client.js';
 import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { prepareContainer, prepareServices } from './install.js';
@@ -105,6 +107,17 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     lacksMembers: async (id) => {
       const nodes = await servers.nodes();
       return nodes.some((machine) => machine.id === id && lacksMembers(machine, nodes));
+    },
+    onServer: async (id, work, signal) => {
+      const machine = await registry.get(id);
+      if (machine === undefined) throw noMachine(environment, id);
+      const attempt = () => servers.shell(machine, (shell) => work(new ServerSystem(shell)), { signal });
+      return await attempt().catch(async (error: unknown) => {
+        // A reboot ends a login for which a password or a second factor was typed.
+        if (!hasCode(error, 'QRT-HOST-LOGIN') || !hasTerminal()) throw error;
+        await servers.logInFirst();
+        return await attempt();
+      });
     },
     logIn: async (id, host) => await registry.change(id, { host }),
     wipe: async (id) => {

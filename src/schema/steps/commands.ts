@@ -11,6 +11,9 @@ export type CommandStep =
   | { readonly type: 'repair' }
   | { readonly type: 'stop'; readonly node: string }
   | { readonly type: 'pause'; readonly seconds: number }
+  // Reboots
+  | { readonly type: 'run-on-server'; readonly server: string }
+  | { readonly type: 'reboot-server'; readonly server: string }
   // Snapshots
   | { readonly type: 'take-snapshot'; readonly verify: boolean }
   | { readonly type: 'take-safety-snapshot'; readonly before: string | null }

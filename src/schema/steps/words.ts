@@ -104,6 +104,9 @@ const WORDS: Words = {
   'let-operator-key-in': ({ machines }) => `authorize a new operator key on ${machines} machines`,
   'take-operator-key-away': () => 'remove the old key',
 
+  'run-on-server': ({ server }) => `run the command on ${server}`,
+  'reboot-server': ({ server }) => `reboot ${server}`,
+
   'cut-power': ({ nodes }) => `cut the power of ${nodes.join(', ')}`,
   reboot: ({ nodes }) => `reboot ${nodes.join(', ')} at once`,
   'cut-zone-off': ({ zone, nodes }) => `cut zone ${zone} off, with ${nodes.join(', ')}`,

@@ -1,0 +1,66 @@
+// The webhook and the heartbeat. Their URLs are secrets, so no error quotes them, nor an answer that might.
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { maskSecrets, textOf, WebRefusal, type WebRequest, webRequest } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
+import type { ProblemEvent } from './events.js';
+
+const ANSWER_MS = 10_000;
+const LONGEST_URL = 4_096;
+/** Slack advises 4,000 characters for a whole message. */
+const LONGEST_TEXT = 1_500;
+
+export const WEBHOOK_FORMATS = ['json', 'slack'] as const;
+
+export interface Webhook {
+  readonly url: string;
+  readonly format: (typeof WEBHOOK_FORMATS)[number];
+}
+
+/** The URL in the file of this option. @throws QuorateError `QRT-NOTIFY` */
+export async function readUrl(option: string, file: string): Promise<string> {
+  // The user may have given the URL in place of a file name.
+  const refusal = (why: string) =>
+    new QuorateError(
+      'QRT-NOTIFY',
+      `the file of ${option} ${why}`,
+      `Specify a file that holds one https:// or http:// URL of at most ${LONGEST_URL} bytes, and that only you can read.`,
+    );
+  const bytes = await buffer(createReadStream(file, { end: LONGEST_URL })).catch((error: NodeJS.ErrnoException) => {
+    throw refusal(`cannot be read (${error.code})`);
+  });
+  const url = bytes.length > LONGEST_URL ? '' : textOf(bytes).trim();
+  if (/^https?:\/\/\S+$/.test(url) && URL.canParse(url)) return url;
+  throw refusal('does not hold a URL');
+}
+
+/** @returns why it failed; null if it was accepted */
+export function post({ url, format }: Webhook, environment: string, event: ProblemEvent): Promise<string | null> {
+  const brief = (text: string) => maskSecrets(text).slice(0, LONGEST_TEXT);
+  const shown = { environment, ...event, message: brief(event.message), fix: brief(event.fix) };
+  const body = JSON.stringify(format === 'json' ? shown : { text: chatText(environment, shown) });
+  return send({ method: 'POST', url, headers: { 'content-type': 'application/json' }, body });
+}
+
+/** @returns why it failed; null if it was accepted */
+export function ping(url: string): Promise<string | null> {
+  return send({ url });
+}
+
+/** In a code block, and without `<`, neither Slack nor Mattermost makes a mention out of an engine's message. */
+function chatText(environment: string, { event, code, message, fix }: ProblemEvent): string {
+  if (event === 'resolved') return `${environment}: ${code} is resolved`;
+  const text = `${message}\n${fix}`.replaceAll('`', "'").replaceAll('<', '‹').replaceAll('>', '›');
+  return `${environment} needs attention: ${code}\n\`\`\`\n${text}\n\`\`\``;
+}
+
+async function send(request: WebRequest): Promise<string | null> {
+  try {
+    (await webRequest({ ...request, attempts: 1, deadlineMs: ANSWER_MS })).destroy();
+    return null;
+  } catch (error) {
+    return error instanceof WebRefusal
+      ? `HTTP ${error.status}`
+      : ((error as NodeJS.ErrnoException).code ?? 'no answer');
+  }
+}

@@ -1,0 +1,23 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
+
+export const URL_SECRET = 'only-the-file-knows-this';
+
+/** Receives posts and heartbeats during the test. It refuses the first `refusals` requests, and quotes their path. */
+export async function startWebhook(refusals = 0) {
+  const received = { url: '', posts: [] as Record<string, string>[], pings: 0, refusals };
+  const server = createServer(async (request, response) => {
+    const body = request.method === 'POST' ? await json(request).catch(() => null) : null;
+    if (received.refusals-- > 0) return void response.writeHead(500).end(request.url);
+    if (body === null) received.pings += 1;
+    else received.posts.push(body as Record<string, string>);
+    response.end('ok');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  received.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${URL_SECRET}`;
+  return received;
+}
