@@ -24,7 +24,7 @@ export function hetzner(stack: TerraformStack) {
       const vm = new Resource(scope, 'hcloud_server', 'vm', {
         name,
         location: zone,
-        image: 'debian-12',
+        image: 'debian-13',
         server_type: 'cx23',
         user_data: userData,
       });

@@ -4,7 +4,7 @@ import { Fn, type TerraformStack } from 'cdktf';
 import { Entry, Platform } from 'quorate';
 import { Data, Provider, Resource } from './blocks.js';
 
-const IMAGE = '/var/lib/libvirt/images/debian-12-genericcloud-amd64.qcow2';
+const IMAGE = '/var/lib/libvirt/images/debian-13-genericcloud-amd64.qcow2';
 const GIB = 1024 ** 3;
 
 /** Virtual machines of libvirt. */

@@ -25,7 +25,7 @@ export function openstack(stack: TerraformStack) {
       const vm = new Resource(scope, 'openstack_compute_instance_v2', 'vm', {
         name,
         availability_zone: zone,
-        image_name: 'debian-12',
+        image_name: 'debian-13',
         flavor_name: 'm1.medium',
         security_groups: [group.getStringAttribute('name')],
         network: { name: 'private' },

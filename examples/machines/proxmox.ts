@@ -34,7 +34,7 @@ export function proxmox(stack: TerraformStack) {
         memory: { dedicated: 4096 },
         disk: {
           datastore_id: 'local-lvm',
-          import_from: 'local:import/debian-12-genericcloud-amd64.qcow2',
+          import_from: 'local:import/debian-13-genericcloud-amd64.qcow2',
           interface: 'virtio0',
           size: 20,
         },

@@ -11,7 +11,7 @@ export function vsphere(stack: TerraformStack) {
   const find = (type: string, name: string) =>
     new Data(stack, type, name, { name, datacenter_id: datacenter.getStringAttribute('id') });
   const network = find('vsphere_network', 'VM Network');
-  const template = find('vsphere_virtual_machine', 'debian-12');
+  const template = find('vsphere_virtual_machine', 'debian-13');
   // A datastore for each, or the three would fail together.
   const zones = ['cluster-01', 'cluster-02', 'cluster-03'];
   const pools = new Map(zones.map((zone) => [zone, find('vsphere_compute_cluster', zone)]));

@@ -15,7 +15,7 @@ import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
 
-/** `quorate peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
+/** `quorate node peers ENV`: shows the Raft configuration, with slot and zone of each server from the platform. */
 export function peersCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('peers')
     .option('--json', 'print it as JSON', false)
@@ -38,7 +38,7 @@ export interface Peer extends RaftServer {
   readonly lag: number | null;
 }
 
-/** What `quorate peers --json` prints. */
+/** What `quorate node peers --json` prints. */
 interface PeersReport {
   readonly environment: string;
   readonly leader: string;

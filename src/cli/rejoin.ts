@@ -7,12 +7,12 @@ import { seconds } from '../schema/index.js';
 import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand } from './exit.js';
 
-/** `quorate join ENV NODE`: joins an empty node to the cluster. */
+/** `quorate node join ENV NODE`: joins an empty node to the cluster. */
 export function joinCommand(io: CommandIO = processIO): Command {
   return memberCommand(io, 'join', joinJob);
 }
 
-/** `quorate rejoin ENV NODE`: wipes a node and joins it to the cluster again. */
+/** `quorate node rejoin ENV NODE`: wipes a node and joins it to the cluster again. */
 export function rejoinCommand(io: CommandIO = processIO): Command {
   return memberCommand(io, 'rejoin', rejoinJob);
 }
@@ -32,7 +32,7 @@ function memberCommand(
   );
 }
 
-/** `quorate step-down ENV`: makes the active node step down, so that another voter is elected. */
+/** `quorate node step-down ENV`: makes the active node step down, so that another voter is elected. */
 export function stepDownCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('step-down').description(
     'make the active node step down; another voter is elected, and it cannot be chosen',
@@ -46,13 +46,13 @@ export function stepDownCommand(io: CommandIO = processIO): Command {
   );
 }
 
-/** `quorate remove ENV NODE`: removes a dead or non-voting node from the Raft configuration. */
+/** `quorate node remove ENV NODE`: removes a dead or non-voting node from the Raft configuration. */
 export function removeCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('remove')
     .description(
       'remove a dead or non-voting node from the Raft configuration; refused if the cluster would then survive fewer failures',
     )
-    .argument('<node>', 'id of the node, as `quorate peers` shows it')
+    .argument('<node>', 'id of the node, as `quorate node peers` shows it')
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);
   return dayTwoOptions(command).action(
     (name: string, node: string, options: { plan: boolean; json: boolean; lost: boolean }) =>

@@ -1,6 +1,13 @@
-import { Command } from 'commander';
-import { type AcquireOptions, isLockedRelease, PROJECT_LOCK, releaseName } from '../engine/index.js';
-import { environmentOf, findProjectDir, notDeployed, originalName } from '../environment/index.js';
+import { Command, Option } from 'commander';
+import {
+  type AcquireOptions,
+  isLockedRelease,
+  PROJECT_LOCK,
+  recordInProject,
+  releaseName,
+  type StackReleases,
+} from '../engine/index.js';
+import { environmentOf, findProjectDir, notDeployed, originalName, validName } from '../environment/index.js';
 import { type CommandIO, locationName, processIO, wrap } from '../lib/index.js';
 import { readStatus } from '../operations/status/status.js';
 import { type Review, render } from '../review/index.js';
@@ -12,12 +19,15 @@ import { detailsOption } from './review-options.js';
 import { reviewStack } from './review-run.js';
 import { chooseRelease } from './upgrade/choose.js';
 import { editStack } from './upgrade/edit-stack.js';
+import { writeUpgradeWorkflow } from './upgrade/workflow.js';
 
 const MANUAL = 3;
 const BLOCKED = 4;
 
 interface Options {
   readonly to?: string;
+  readonly base: boolean;
+  readonly workflow: boolean;
   readonly review: boolean;
   readonly json: boolean;
   readonly details: boolean;
@@ -34,16 +44,22 @@ interface Outcome {
   readonly place: string | null;
   /** What the user has to change, and why. */
   readonly manual: string | null;
+  /** The day to which the base system was moved; left out if it was not. */
+  readonly base?: string;
 }
 
 /** `quorate upgrade ENV`: prepares an upgrade of the engine in the project's files. It changes no cluster. */
 export function upgradeCommand(io: CommandIO = processIO): Command {
   const command = new Command('upgrade')
     .description(
-      `choose the newest safe release of the current minor version, record it in ${PROJECT_LOCK}, change the stack, and show the review; a deploy applies it`,
+      `change only files: put the newest safe patch release into the stack and ${PROJECT_LOCK}, and show the review; a deploy applies it`,
     )
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--to <release>', 'this release instead, for example 2.7.3 or openbao@2.7.3')
+    .option('--base', "also take the operating system's security updates, which replaces the machines", false)
+    .addOption(
+      new Option('--workflow', 'only write a GitHub workflow that does this daily, as a pull request').conflicts('to'),
+    )
     .option('--no-review', 'do not plan, which needs access to state and cluster')
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON', false)
@@ -56,10 +72,22 @@ export function upgradeCommand(io: CommandIO = processIO): Command {
   });
 }
 
-async function upgrade(io: CommandIO, name: string, { to, json, details, review: reviews }: Options): Promise<number> {
+async function upgrade(io: CommandIO, name: string, options: Options): Promise<number> {
+  const { json, details, review: reviews } = options;
+  io.note(`This changes only files. The cluster changes with \`${deployCommand(name)}\`.`);
+  if (options.workflow) {
+    const { stack } = await readStack(io, name);
+    if (options.base) assertHasBase(stack);
+    const file = writeUpgradeWorkflow(findProjectDir(io.cwd), validName(name), stack.hasBase === true);
+    io.print(
+      json ? JSON.stringify({ environment: name, file }, null, 2) : `wrote ${file}; it needs the secret UPGRADE_TOKEN`,
+    );
+    return EXIT.done;
+  }
   const isStack = hasStacks(io.cwd);
-  const outcome = await (isStack ? upgradeStack : upgradeHcl)(io, name, to);
+  const outcome = await (isStack ? upgradeStack : upgradeHcl)(io, name, options);
   if (!json) io.print(describe(outcome));
+  if (!json && outcome.base) io.print(`${name}: base system of ${outcome.base}, changed in ${PROJECT_LOCK}`);
   const review = reviews && isStack && outcome.result !== 'manual' ? await reviewOf(io, name) : null;
   const decision = review?.decision ?? null;
   if (json) io.print(JSON.stringify({ ...outcome, decision }, null, 2));
@@ -74,7 +102,7 @@ async function upgrade(io: CommandIO, name: string, { to, json, details, review:
   return EXIT.done;
 }
 
-async function upgradeStack(io: CommandIO, environment: string, asked: string | undefined): Promise<Outcome> {
+async function readStack(io: CommandIO, environment: string) {
   const root = findProjectDir(io.cwd);
   const synthesize = () =>
     lockingReleases(io, async () => (await synthesise(root, environment, { note: () => undefined })).releases ?? []);
@@ -84,6 +112,34 @@ async function upgradeStack(io: CommandIO, environment: string, asked: string | 
   if (stack === undefined) {
     throw new QuorateError('QRT-UPGRADE', `the stack ${environment} has no HaCluster`, 'Specify a stack that has one.');
   }
+  return { root, stack, stacks, synthesize };
+}
+
+function assertHasBase({ stack, hasBase }: StackReleases): void {
+  if (hasBase) return;
+  throw new QuorateError(
+    'QRT-UPGRADE',
+    `Quorate does not install the operating system of ${stack}`,
+    `Patch existing servers with \`quorate reboot ${stack} --run COMMAND\`. For an image of your own, specify a newer one in the stack.`,
+  );
+}
+
+async function upgradeStack(io: CommandIO, environment: string, { to, base }: Options): Promise<Outcome> {
+  const read = await readStack(io, environment);
+  if (base) assertHasBase(read.stack);
+  const outcome = await upgradeEngine(io, environment, read, to);
+  const today = new Date().toISOString().slice(0, 10);
+  if (!base || !(await recordInProject(read.root, { bases: { [originalName(read.root, environment)]: today } })))
+    return outcome;
+  return { ...outcome, base: today, result: outcome.result === 'manual' ? 'manual' : 'changed' };
+}
+
+async function upgradeEngine(
+  io: CommandIO,
+  environment: string,
+  { root, stack, stacks, synthesize }: Awaited<ReturnType<typeof readStack>>,
+  asked: string | undefined,
+): Promise<Outcome> {
   const target = await chooseRelease(io, { environment, current: stack.engine, asked });
   const current = outcomeOf(environment, stack.engine, target);
   if (current.from === current.to) return current;
@@ -97,7 +153,13 @@ async function upgradeStack(io: CommandIO, environment: string, asked: string | 
 }
 
 /** A configuration in HCL has no program to ask, so the cluster tells the current release. */
-async function upgradeHcl(io: CommandIO, name: string, asked: string | undefined): Promise<Outcome> {
+async function upgradeHcl(io: CommandIO, name: string, { to: asked, base }: Options): Promise<Outcome> {
+  if (base)
+    throw new QuorateError(
+      'QRT-UPGRADE',
+      '--base needs a stack',
+      "In HCL, set `updated` of quorate_image to today's date.",
+    );
   const environment = environmentOf(io.cwd, name);
   const engine = (await readStatus(environment))?.engine;
   if (!engine) throw notDeployed(environment);
@@ -136,7 +198,7 @@ async function reviewOf(io: CommandIO, name: string): Promise<Review> {
   );
 }
 
-function describe({ environment, from, to, result, place, manual }: Outcome): string {
-  if (result === 'current') return `${environment} specifies ${to} already`;
+function describe({ environment, from, to, place, manual }: Outcome): string {
+  if (from === to) return `${environment} specifies ${to} already`;
   return `${environment}: ${from} → ${to}${manual === null ? `, changed in ${place}` : `\n${manual}`}`;
 }

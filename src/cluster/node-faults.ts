@@ -31,7 +31,7 @@ export function faultProblem(
 ): PlanProblem {
   const blocks = hasPortBlock(address) ? `the ports ${BLOCK_PORTS.first} to ${BLOCK_PORTS.last}` : undefined;
   const deploy = `\`${deployCommand(environment)}\``;
-  const rejoin = `\`quorate rejoin ${environment} ${id}\``;
+  const rejoin = `\`quorate node rejoin ${environment} ${id}\``;
   switch (kind) {
     case 'port':
       return {

@@ -20,7 +20,7 @@ import { engineOptionsOf } from './engine-options.js';
 import { nonVoterZonesOf } from './followers.js';
 import type { HaClusterProps } from './ha-cluster-props.js';
 import { hookOf } from './hook.js';
-import { imageOptions } from './image.js';
+import { baseSystemOf, imageOptions } from './image.js';
 import { QuorateCluster } from './l1/index.js';
 import { CLUSTER_OPTIONS } from './options/cluster.js';
 import { withOptionWarnings } from './options/unknown.js';
@@ -79,7 +79,9 @@ export class HaCluster extends Construct {
     new QuorateProvider(this, 'provider', { assets });
 
     const isLab = rehearsal || custody.type === 'lab';
+    const system = baseSystemOf(originalName(stack, stack.node.id), props.image ?? {}, props.platform);
     const plugins = resolveReleases(assets, {
+      hasBase: system !== null,
       stack: TerraformStack.of(this).node.id,
       engine,
       plugins: props.image?.plugins ?? [],
@@ -103,7 +105,7 @@ export class HaCluster extends Construct {
       clusterName: id,
       slots: Object.keys(zones),
       zones,
-      image: imageOf(assets, resolved, platform, isLab),
+      image: imageOf(assets, resolved, platform, isLab, system),
       engineVersion: engine.version,
       names,
       isNamed: certificate !== undefined,
@@ -190,11 +192,12 @@ function imageOf(
     architecture = USUAL_ARCHITECTURE,
   }: Platform,
   lab: boolean,
+  system: ReturnType<typeof baseSystemOf>,
 ): ImageProps {
   const sha256 = file?.sha256 ?? null;
   const { base, provision, plugins, signers } = imageOptions(image ?? {}, form);
   const packages = [...imagePackages, ...(form === 'machine' ? (seal?.packages ?? []) : [])];
-  const custom = { base, recipe, packages, provision, plugins };
+  const custom = { base, recipe, packages, provision, plugins, ...system };
   const digest = imageDigestOf(readImageInputs(assets, form, { ...release, sha256, architecture }, custom));
   const policy = file ? 'file' : lab ? 'lab' : 'vendor';
   return {
@@ -202,6 +205,7 @@ function imageOf(
     form,
     engine: { ...release, policy, ...(file && { file: file.path, sha256: file.sha256 }) },
     ...(architecture !== USUAL_ARCHITECTURE && { architecture }),
+    ...system,
     ...(base && { base }),
     ...(baseImageId !== undefined && { baseImageId }),
     ...(packages.length > 0 && { packages }),

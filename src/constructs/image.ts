@@ -1,5 +1,6 @@
+import { readProjectLock } from '../engine/index.js';
 import type { Customization } from '../image/index.js';
-import { type ImagePlugin, unixLineEnds } from '../schema/index.js';
+import { debianRelease, type ImagePlugin, unixLineEnds } from '../schema/index.js';
 import type { Platform } from './platform.js';
 import { type PluginProps, pluginsOf, type ReleasedPluginProps, type SealPluginProps } from './plugins.js';
 
@@ -28,9 +29,14 @@ export interface MachineImageProps {
    * Archive (tar, may be compressed) of the root file system to start from: a Debian with systemd, an SSH server,
    * nftables, dbus and the packages that your machines need. Its path is relative to the project. Images on EC2 start
    * from an AMI instead: `Platform.aws({ builder: { baseImageId } })`.
-   * @default Debian 12, installed from its packages
+   * @default Debian, installed from its packages
    */
   readonly base?: { readonly path: string; readonly sha256: string };
+  /**
+   * The release of Debian, where Quorate chooses the stock image. A change replaces the machines.
+   * @default 12; `quorate init` writes 13
+   */
+  readonly debian?: 12 | 13;
   /**
    * Provisioning steps. They run in this order, after Quorate has installed its files and before the image is cleaned.
    * @default none
@@ -76,4 +82,25 @@ export function imageOptions(
     provision: provision.map(({ name, script }) => ({ name, script: unixLineEnds(script) })),
     signers: signedBy.map(unixLineEnds),
   };
+}
+
+/**
+ * The release and the day of the base system; null where the system is the user's.
+ *
+ * @throws Error for a `debian` that is unknown, or would have no effect
+ * @internal
+ */
+export function baseSystemOf(
+  environment: string,
+  { base, debian }: MachineImageProps,
+  { imageForm, baseControl = imageForm === 'process' ? 'none' : 'release' }: Platform,
+): { readonly debian?: number; readonly updated?: string } | null {
+  const control = base ? 'none' : baseControl;
+  if (debian !== undefined && !debianRelease.safeParse(debian).success)
+    throw new Error(`image.debian is 12 or 13, received ${JSON.stringify(debian)}`);
+  if (debian !== undefined && control !== 'release')
+    throw new Error('image.debian has no effect on servers and images of your own, or on processes: remove it');
+  if (control === 'none') return null;
+  const updated = readProjectLock().bases?.[environment];
+  return { ...(debian && { debian }), ...(updated && { updated }) };
 }

@@ -18,7 +18,17 @@ type ClusterProps = ConstructorParameters<typeof QuorateCluster>[2];
  */
 export type ImageProps = Pick<
   ConstructorParameters<typeof QuorateImage>[2],
-  'form' | 'engine' | 'architecture' | 'base' | 'baseImageId' | 'packages' | 'provision' | 'plugins' | 'signers'
+  | 'form'
+  | 'engine'
+  | 'architecture'
+  | 'base'
+  | 'baseImageId'
+  | 'packages'
+  | 'provision'
+  | 'plugins'
+  | 'signers'
+  | 'debian'
+  | 'updated'
 > & { readonly digest: string };
 
 /**
@@ -102,6 +112,11 @@ export interface Platform {
    * @internal
    */
   readonly imagePackages?: readonly string[];
+  /**
+   * What Quorate decides of the machines' operating system: nothing, only its updates, or also its release.
+   * @internal
+   */
+  readonly baseControl?: 'none' | 'updates' | 'release';
   /** Returns the given custody, or the platform's default. @throws Error when the platform does not accept it. */
   custodyOf(asked: Custody | undefined): Custody;
   /** @internal */

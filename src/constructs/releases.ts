@@ -24,6 +24,7 @@ interface Needs {
   readonly system?: EngineSystem;
   /** Whether builds that the vendor did not make are accepted. */
   readonly isLab: boolean;
+  readonly hasBase?: boolean;
 }
 
 /**
@@ -45,7 +46,7 @@ export function resolveReleases(assets: string, needs: Needs): readonly PluginFi
     return sha256 === undefined ? [] : [withFile(props, release, sha256)];
   });
   const found = { stack, engine: engine.release, isFile: engine.file !== undefined, architecture, system };
-  reportReleases({ ...found, place: locationOf(engine), unlocked: [...unlocked] });
+  reportReleases({ ...found, hasBase: needs.hasBase, place: locationOf(engine), unlocked: [...unlocked] });
   if (unlocked.size > 0) throw notLocked([...unlocked], platformFor(architecture, system));
   return plugins;
 }

@@ -5,6 +5,7 @@ import { notLocked, platformFor, readProjectLock, releaseName, systemFor } from 
 import {
   AGENT_PROGRAM,
   type Architecture,
+  type BaseSystem,
   digestOf,
   type EngineRelease,
   type ImageInputs,
@@ -13,6 +14,7 @@ import {
   type OwnBase,
   type ProvisioningStep,
   USUAL_ARCHITECTURE,
+  USUAL_DEBIAN,
   withUnixLineEnds,
 } from '../schema/index.js';
 import { baseRecipe } from './machine/base.js';
@@ -40,7 +42,7 @@ export interface ImageEngine extends EngineRelease {
 }
 
 /** What a stack adds to its images: a base and provisioning steps for machines, and the engine's plugins. */
-export interface Customization {
+export interface Customization extends BaseSystem {
   readonly base: OwnBase | null;
   /**
    * Digest of the stock image that the platform bakes from.
@@ -101,10 +103,12 @@ export function agentOfInputs({ agent }: Pick<ImageInputs, 'agent'>): { file: st
 
 function machineInputs(
   architecture: Architecture,
-  { base, packages, recipe = baseRecipe(architecture, packages ?? []), provision }: Customization,
+  { base, packages, recipe = baseRecipe(architecture, packages ?? []), provision, debian, updated }: Customization,
 ): ImageInputs['machine'] {
   return {
     base: base ? `sha256:${base.sha256}` : recipe,
+    ...(debian && debian !== USUAL_DEBIAN ? { debian } : {}),
+    ...(updated && { updated }),
     node: NODE_RUNTIME[architecture].integrity,
     ...(provision.length > 0 && { provision: provision.map((step) => digestOf(withUnixLineEnds(step))) }),
   };

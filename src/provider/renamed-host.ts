@@ -33,6 +33,6 @@ export async function assertRenamed(hosting: Hosting, prior: Prior, host: Host, 
   throw new QuorateError(
     'QRT-HOST-RENAMED',
     `${host.address} has the node address of ${prior.host} in the stack, but is another server: it has no node ${prior.id}`,
-    `Correct its \`address\` or \`privateAddress\`. If it replaces a dead server, first run \`quorate remove ${prior.environment} ${prior.id} --lost\`.`,
+    `Correct its \`address\` or \`privateAddress\`. If it replaces a dead server, first run \`quorate node remove ${prior.environment} ${prior.id} --lost\`.`,
   );
 }

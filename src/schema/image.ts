@@ -22,6 +22,19 @@ export const provisioningStep = z.object({
 });
 export type ProvisioningStep = z.infer<typeof provisioningStep>;
 
+/** The releases of Debian that images are made from. */
+export const debianRelease = z.number().refine((release) => release === 12 || release === 13, 'expected 12 or 13');
+/** That of stacks which specify none. */
+export const USUAL_DEBIAN = 12;
+
+/** The operating system that a project asks for. */
+export interface BaseSystem {
+  /** @default 12 */
+  readonly debian?: number | null | undefined;
+  /** Its packages are at least as new as on this day (ISO 8601). @default whatever is cached or pinned */
+  readonly updated?: string | null | undefined;
+}
+
 /** Where on EC2 an image is baked. */
 export const bakeLocation = z.object({
   /** For example `eu-west-1`. */
@@ -55,7 +68,15 @@ export const imageInputs = z.object({
    * Only for machine images: digest of how the base is made (or of the base itself, if it is the user's own), checksum
    * of the Node runtime, and digests of the user's provisioning steps in their order.
    */
-  machine: z.object({ base: z.string(), node: z.string(), provision: z.array(z.string()).optional() }).optional(),
+  machine: z
+    .object({
+      base: z.string(),
+      node: z.string(),
+      provision: z.array(z.string()).optional(),
+      debian: z.number().optional(),
+      updated: z.string().optional(),
+    })
+    .optional(),
   /** sha256 of every plugin, by type, name and version; left out when there is none. */
   plugins: z.record(z.string(), z.string()).optional(),
   /** sha256 by path of every part of the agent's bundle. */

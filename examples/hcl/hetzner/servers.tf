@@ -21,7 +21,7 @@ locals {
   state_command = "hcloud server describe \"$QUORATE_MACHINE_ID\" -o 'format={{.Status}}' | sed 's/^off$/stopped/'"
 
   # Keep every argument of a server here: only then does its change replace the servers. Elsewhere it has no effect.
-  server = { image = "debian-12", type = "cx23", subnet = hcloud_network_subnet.subnet.id }
+  server = { image = "debian-13", type = "cx23", subnet = hcloud_network_subnet.subnet.id }
 
   # What belongs to one server, the server first.
   resources = ["hcloud_server.vm", "hcloud_server_network.card"]

@@ -12,6 +12,8 @@ export interface PackageManager {
   readonly setup: string;
   /** What stands before the name of a program that the project has installed. */
   readonly run: string;
+  /** Quorate's command for unattended jobs. If the project lacks it, npx would run a registry's package of that name. */
+  readonly quorate: string;
 }
 
 const NPM: PackageManager = {
@@ -20,6 +22,7 @@ const NPM: PackageManager = {
   install: 'npm ci --ignore-scripts',
   setup: '\n          cache: npm',
   run: 'npx',
+  quorate: 'npm exec --offline --no -- quorate',
 };
 
 const PNPM: PackageManager = {
@@ -28,6 +31,7 @@ const PNPM: PackageManager = {
   install: 'corepack enable && pnpm install --frozen-lockfile --ignore-scripts',
   setup: '',
   run: 'pnpm',
+  quorate: 'pnpm quorate',
 };
 
 const YARN: PackageManager = {
@@ -37,11 +41,13 @@ const YARN: PackageManager = {
   setup: '',
   // With Plug'n'Play there is no node_modules, where npx looks before it asks the registry.
   run: 'yarn',
+  quorate: 'yarn --silent quorate',
 };
 
 /** Yarn 2 and newer do not know the options of Yarn 1. */
 const NEWER_YARN: PackageManager = {
   ...YARN,
+  quorate: 'yarn quorate',
   install: 'corepack enable && yarn install --immutable --mode=skip-build',
 };
 

@@ -54,7 +54,7 @@ this.addOverride('terraform.backend.s3.use_lockfile', true);`,
 }),
 // With this plugin OpenBao reaches AWS KMS, which unseals the nodes. Its versions are listed at
 // ${PLUGINS}
-image: { plugins: [{ name: 'awskms', version: 'v0.1.1' }] },`,
+image: { debian: 13, plugins: [{ name: 'awskms', version: 'v0.1.1' }] },`,
     nodes: 5,
   },
   packages: { '@cdktf/provider-aws': '^21.0.0' },
@@ -93,7 +93,7 @@ function cloud({ title, factory, region, account: [account, comment], network, p
 }),
 // With this plugin OpenBao reaches the cloud's key service, which unseals the nodes. Its versions are listed at
 // ${PLUGINS}
-image: { plugins: [{ name: '${plugin}', version: 'v0.1.0' }] },`,
+image: { debian: 13, plugins: [{ name: '${plugin}', version: 'v0.1.0' }] },`,
       nodes: 5,
     },
     todo: FILL_IN,

@@ -54,7 +54,7 @@ function joining(practice: Practice): Exercise {
         },
       },
       {
-        title: `quorate rejoin ${practice.name} NODE`,
+        title: `quorate node rejoin ${practice.name} NODE`,
         why: 'wipes the node and lets it join: it catches up, is verified, and gets its vote',
         run: async () => {
           const { voters } = await practice.runOperation('rejoin', rejoinJob(node));

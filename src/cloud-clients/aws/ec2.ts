@@ -82,7 +82,7 @@ export interface Ec2 {
   imagesTagged(tags: Tags): Promise<Ec2Image[]>;
   /** Undefined when there is no such image in the region, or when this account may not launch it. */
   image(id: string): Promise<Ec2Image | undefined>;
-  /** The image with this name; names are unique within an account and a region. */
+  /** The image with this name; with a `*`, the last match in alphabetical order. */
   imageNamed(name: string, owner: string): Promise<Ec2Image | undefined>;
   /** Begins to make an image and returns its id; the image is still pending then. */
   createImage(instanceId: string, name: string, tags: Tags): Promise<string>;

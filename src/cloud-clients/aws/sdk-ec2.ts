@@ -101,7 +101,8 @@ export class SdkEc2 implements Ec2 {
 
   async imageNamed(name: string, owner: string): Promise<Ec2Image | undefined> {
     const filter = { Owners: [owner], Filters: [{ Name: 'name', Values: [name] }] };
-    return (await this.#images(`find the image ${name} of ${owner}`, filter))[0];
+    const found = await this.#images(`find the image ${name} of ${owner}`, filter);
+    return found.toSorted((a, b) => b.name.localeCompare(a.name))[0];
   }
 
   async createImage(instanceId: string, name: string, tags: Tags): Promise<string> {

@@ -61,6 +61,6 @@ function unproven({ spec }: StepContext, voter: string, last: string): QuorateEr
   return new QuorateError(
     'QRT-NOT-REACHED',
     `${voter} was expected to pass a test write within ${PROOF_MS / 1000} s; last seen: ${last}`,
-    `Join it again: quorate rejoin ${spec.environment} ${voter}, or move leadership: quorate step-down ${spec.environment}.`,
+    `Join it again: quorate node rejoin ${spec.environment} ${voter}, or move leadership: quorate node step-down ${spec.environment}.`,
   );
 }

@@ -208,7 +208,7 @@ function unsaved({ unsaved: count = 0 }: SnapshotState, environment: string): Pr
     {
       code: 'QRT-SECRETS-UNSAVED',
       message: `only the leader can read the secrets of ${count} key-value engines: they would be lost with its leadership`,
-      fix: `Restart no node. \`quorate step-down ${environment}\` refuses, and lists the engines and the command that saves them.`,
+      fix: `Restart no node. \`quorate node step-down ${environment}\` refuses, and lists the engines and the command that saves them.`,
     },
   ];
 }

@@ -178,7 +178,7 @@ function silentHosts(
   return [...new Set(silent.map(({ host }) => host))].map((host) => {
     const there = silent.filter((machine) => machine.host === host);
     const ids = there.map(({ id }) => id);
-    const removals = ids.map((id) => `\`quorate remove ${environment} ${id} --lost\``).join(' and ');
+    const removals = ids.map((id) => `\`quorate node remove ${environment} ${id} --lost\``).join(' and ');
     return (
       there.find(({ refusal }) => refusal)?.refusal ?? {
         code: 'QRT-HOST-UNREACHABLE',

@@ -22,10 +22,10 @@ export interface VolumeProps {
 /** The EC2 instance on which a deploy bakes images. */
 export interface BuilderProps {
   /**
-   * Id of a custom AMI to bake images from, for example a hardened one. It must be in the cluster's region: a Debian 12
+   * Id of a custom AMI to bake images from, for example a hardened one. It must be in the cluster's region: a Debian
    * of the machines' architecture with the root device `/dev/xvda`, cloud-init, and an SSH server that admits root by
    * key. Its root volume may not be larger than that of the machines. The id is part of the image's digest.
-   * @default Debian 12 as the Debian project publishes it
+   * @default Debian as the Debian project publishes it
    */
   readonly baseImageId?: string;
   /**

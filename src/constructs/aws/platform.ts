@@ -83,6 +83,11 @@ export class AwsPlatform implements Platform {
   }
 
   /** @internal */
+  get baseControl(): 'none' | 'release' {
+    return this.imageForm !== 'ami' || this.baseImageId ? 'none' : 'release';
+  }
+
+  /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, clusterName, slots, image, port, isNamed, deletionProtection: isProtected } = request;
     const { region, breakGlassRole, permissionsBoundary, renewKeyPolicies: renewsPolicy = false } = this.props;

@@ -1,7 +1,7 @@
 import { Fn, type TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { SET_UP_USER } from '../../platforms/machines/recipe.js';
-import { AZURE_HOST, PORTS } from '../../schema/index.js';
+import { AZURE_HOST, PORTS, USUAL_DEBIAN } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
 import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
@@ -13,7 +13,7 @@ import { balancerOf, networkOf, securityGroupOf } from './network.js';
 import type { AzurePlatformProps } from './props.js';
 
 const SIZES = { amd64: 'Standard_D2s_v5', arm64: 'Standard_D2ps_v5' } as const;
-const DEBIAN = { amd64: '12-gen2', arm64: '12-arm64' } as const;
+const SKU_SUFFIX = { amd64: 'gen2', arm64: 'arm64' } as const;
 const NETWORK = '/subscriptions/[^/]+/resourceGroups/[^/]+/providers/Microsoft.Network/virtualNetworks/[^/]+';
 
 /** Ids of what all machines share. */
@@ -52,6 +52,11 @@ export class AzurePlatform extends CloudPlatform {
       );
     }
     this.#size = props.size ?? SIZES[this.architecture];
+  }
+
+  /** @internal */
+  get baseControl(): 'none' | 'release' {
+    return this.props.image ? 'none' : 'release';
   }
 
   /** @internal */
@@ -106,7 +111,12 @@ export class AzurePlatform extends CloudPlatform {
       },
       ...(!named && { steps: [awaitingKey(keyUrlOf(vault))] }),
       machine: (own, asked, sshKey) =>
-        this.#machine(own, group, shared, { ...asked, sshKey, labels: labelsOf(request, asked) }),
+        this.#machine(own, group, shared, {
+          ...asked,
+          sshKey,
+          labels: labelsOf(request, asked),
+          debian: request.image.debian ?? USUAL_DEBIAN,
+        }),
       dependsOn: [...network.made, ...security.rules, balancer.rule, ...key.made, ...(copies?.made ?? [])],
     });
     return { ...machines, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
@@ -116,7 +126,7 @@ export class AzurePlatform extends CloudPlatform {
     scope: Construct,
     { blocks, located }: Group,
     shared: Shared,
-    asked: MachineRequest & { sshKey: string; labels: object },
+    asked: MachineRequest & { sshKey: string; labels: object; debian: number },
   ): MachineAnswer {
     const { slot, name, zone, userData, sshKey, labels } = asked;
     const { image, diskSize = 128 } = this.props;
@@ -137,7 +147,12 @@ export class AzurePlatform extends CloudPlatform {
         { scope },
       ),
     ];
-    const debian = { publisher: 'Debian', offer: 'debian-12', sku: DEBIAN[this.architecture], version: 'latest' };
+    const debian = {
+      publisher: 'Debian',
+      offer: `debian-${asked.debian}`,
+      sku: `${asked.debian}-${SKU_SUFFIX[this.architecture]}`,
+      version: 'latest',
+    };
     const machine = {
       ...{ ...located, tags: { ...located.tags, ...labels }, name, zone, size: this.#size },
       network_interface_ids: [idOf(card)],

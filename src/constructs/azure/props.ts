@@ -31,7 +31,7 @@ export interface AzurePlatformProps extends CloudPlatformProps {
   /**
    * Id of a custom generalized image with cloud-init, for example one from `quorate image disk`. A change replaces the
    * machines.
-   * @default the newest Debian 12 of the marketplace
+   * @default the newest Debian of the marketplace
    */
   readonly image?: string;
   /**

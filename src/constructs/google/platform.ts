@@ -1,7 +1,7 @@
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { LABELS, startupScript } from '../../platforms/machines/recipe.js';
-import { PORTS } from '../../schema/index.js';
+import { PORTS, USUAL_DEBIAN } from '../../schema/index.js';
 import { Blocks } from '../cloud/blocks.js';
 import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
@@ -13,7 +13,7 @@ import { balancerOf, firewallOf, HEALTH_CHECKS, networkOf, type Project } from '
 import type { GooglePlatformProps } from './props.js';
 
 const TYPES = { amd64: 'n2-standard-2', arm64: 't2a-standard-2' } as const;
-const DEBIAN = { amd64: 'debian-12', arm64: 'debian-12-arm64' } as const;
+const FAMILY_SUFFIX = { amd64: '', arm64: '-arm64' } as const;
 /** Ten of them, five nodes in an upgrade, fit the 500 GB of SSD that new projects commonly get. */
 const DEFAULT_DISK = { size: 40, formerDefault: 128 };
 const WITHOUT_ZONE_A = ['europe-west1', 'us-east1'];
@@ -59,6 +59,11 @@ export class GooglePlatform extends CloudPlatform {
       );
     }
     this.#type = props.machineType ?? TYPES[this.architecture];
+  }
+
+  /** @internal */
+  get baseControl(): 'none' | 'release' {
+    return this.props.image ? 'none' : 'release';
   }
 
   /** @internal */
@@ -124,7 +129,12 @@ export class GooglePlatform extends CloudPlatform {
       },
       ...(!named && { steps: [awaitingKey(keyNameOf(this.props, name))] }),
       machine: (within, asked, sshKey) =>
-        this.#machine(within, own, shared, { ...asked, sshKey, labels: labelsOf(request, asked) }),
+        this.#machine(within, own, shared, {
+          ...asked,
+          sshKey,
+          labels: labelsOf(request, asked),
+          debian: request.image.debian ?? USUAL_DEBIAN,
+        }),
       dependsOn: [...network.made, ...firewall, rule, impersonation, ...key.made, ...(copies?.made ?? [])],
     });
     return { ...machines, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
@@ -134,10 +144,12 @@ export class GooglePlatform extends CloudPlatform {
     scope: Construct,
     { blocks, labels }: Project,
     { subnetwork, email, groups, diskSize }: Shared,
-    asked: MachineRequest & { sshKey: string; labels: object },
+    asked: MachineRequest & { sshKey: string; labels: object; debian: number },
   ): MachineAnswer {
     const { slot, name, zone, userData, sshKey } = asked;
-    const { image = `projects/debian-cloud/global/images/family/${DEBIAN[this.architecture]}` } = this.props;
+    const {
+      image = `projects/debian-cloud/global/images/family/debian-${asked.debian}${FAMILY_SUFFIX[this.architecture]}`,
+    } = this.props;
     const machine = {
       ...{ name, zone, machine_type: this.#type, labels: { ...labels, ...asked.labels } },
       boot_disk: { initialize_params: { image, size: diskSize, type: 'pd-ssd' } },

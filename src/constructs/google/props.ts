@@ -33,7 +33,7 @@ export interface GooglePlatformProps extends CloudPlatformProps {
   readonly machineType?: string;
   /**
    * A custom image that boots by UEFI, for example one from `quorate image disk`. A change replaces the machines.
-   * @default the newest Debian 12 of `debian-cloud`
+   * @default the newest Debian of `debian-cloud`
    */
   readonly image?: string;
   /**

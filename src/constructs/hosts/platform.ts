@@ -69,6 +69,11 @@ export class HostsPlatform implements Platform {
   }
 
   /** @internal */
+  get baseControl(): 'none' | 'release' {
+    return this.#isServices ? 'none' : 'release';
+  }
+
+  /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, slots } = request;
     const nonVoterZones = slots.filter(isSecondary).map((slot) => request.zones[slot]);

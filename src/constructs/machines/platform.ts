@@ -14,6 +14,8 @@ export class MachinesPlatform implements Platform {
   readonly ownSeal = 'peers';
   readonly imageForm = 'stock';
   /** @internal */
+  readonly baseControl = 'updates';
+  /** @internal */
   readonly imageRecipe = STOCK_RECIPE;
   /** @internal */
   readonly placesNonVoters = true;

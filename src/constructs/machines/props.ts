@@ -63,7 +63,7 @@ export interface MachinesPlatformProps {
    * seconds, is ignored. It runs in the project's directory with the caller's environment and `QUORATE_MACHINE_NAME`,
    * `QUORATE_MACHINE_ID`, `QUORATE_MACHINE_ZONE` and `QUORATE_MACHINE_ADDRESS`. It is stored in Terraform's state, so
    * do not put secrets into it.
-   * @default none: a server is lost when its provider has deleted it, or when you say so with `quorate remove --lost`
+   * @default none: a server is lost when its provider has deleted it, or when you say so with `quorate node remove --lost`
    */
   readonly stateCommand?: string;
   /**

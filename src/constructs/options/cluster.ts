@@ -21,6 +21,7 @@ export const CLUSTER_OPTIONS: NamesOf<HaClusterProps> = {
     base: { path: true, sha256: true },
     provision: { name: true, script: true },
     signedBy: true,
+    debian: true,
   },
   nodes: true,
   followers: { zones: true, count: true, reads: true },

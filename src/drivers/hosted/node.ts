@@ -111,7 +111,7 @@ else echo gone; fi`;
     throw new QuorateError(
       'QRT-HOST-DISK',
       `${this.shell.host.address} has the unit of ${id}, but not its files in ${home}: a disk may not be mounted`,
-      `Mount the disk, then deploy. If its data is lost, run \`quorate remove ${environment} ${id} --lost\` first, or, if it is no longer a member, delete ${unit}.`,
+      `Mount the disk, then deploy. If its data is lost, run \`quorate node remove ${environment} ${id} --lost\` first, or, if it is no longer a member, delete ${unit}.`,
     );
   }
 

@@ -4,7 +4,7 @@ export { engineFile } from './engine-file.js';
 export { isUndelivered } from './failures.js';
 export { type ListedEngine, listEngines } from './list.js';
 export { isUnknownRelease } from './lock/engines-dir.js';
-export { PROJECT_LOCK, readProjectLock } from './lock/project-lock.js';
+export { PROJECT_LOCK, readProjectLock, recordInProject } from './lock/project-lock.js';
 export { notLocked } from './lock/resolve.js';
 export { knownReleaseData, releaseDataFile } from './news/cached.js';
 export { refreshReleaseData } from './news/refresh.js';

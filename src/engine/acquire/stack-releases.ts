@@ -12,6 +12,8 @@ const stackReleases = z.object({
   engine: engineRelease,
   /** Whether it is an `Engine.file`. */
   isFile: z.boolean(),
+  /** Whether Quorate can update the operating system of its machines. */
+  hasBase: z.boolean().optional(),
   architecture,
   system: engineSystem.optional(),
   /** Where the program creates the `Engine`. */

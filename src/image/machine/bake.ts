@@ -61,7 +61,7 @@ const BUILDER = 'builder';
 export interface MachineBake extends BakeSources {
   /** Directory that is kept between bakes, with bases and the Node runtime. */
   readonly cache: string;
-  /** @default Debian 12, made from its packages */
+  /** @default Debian, made from its packages */
   readonly base?: OwnBase | null;
   /** Debian packages beside those of every machine. A base of the user's own has to have them. @default none */
   readonly packages?: readonly string[] | null;
@@ -132,7 +132,9 @@ class Bake {
     const architecture = architectureOf(inputs);
     const bases = join(cache, 'bases');
     [this.base, this.node, this.engine] = await Promise.all([
-      base ? unpackedBase(bases, base, signal) : debianBase(bases, signal, architecture, packages ?? []),
+      base
+        ? unpackedBase(bases, base, signal)
+        : debianBase(bases, signal, architecture, packages ?? [], inputs.machine),
       nodeProgram(join(cache, 'node'), signal, architecture),
       acquire(),
     ]);

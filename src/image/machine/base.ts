@@ -3,7 +3,14 @@ import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { sha256Of } from '../../lib/index.js';
-import { type Architecture, digestOf, type OwnBase, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import {
+  type Architecture,
+  type BaseSystem,
+  digestOf,
+  type OwnBase,
+  QuorateError,
+  USUAL_ARCHITECTURE,
+} from '../../schema/index.js';
 import { program } from './program.js';
 
 /** Packages that every machine has, wherever it runs. */
@@ -21,23 +28,25 @@ export const BASE_PACKAGES = [
 
 /** What a base is made of. */
 const BASE = {
-  suite: 'bookworm',
   variant: 'minbase',
   packages: BASE_PACKAGES,
   excluded: ['/usr/share/doc/*', '/usr/share/info/*', '/usr/share/locale/*', '/usr/share/man/*'],
 } as const;
 
+const suiteOf = ({ debian }: BaseSystem): string => (debian === 13 ? 'trixie' : 'bookworm');
+
 /** Time of every file in an image, in seconds since 1970: an image must not depend on the time of its bake. */
 export const EPOCH = 1_700_000_000;
 
 /** Digest of how the base is made; part of each image's own digest. */
-export function baseRecipe(architecture: Architecture, more: readonly string[] = []): string {
-  const base = { ...BASE, packages: [...BASE.packages, ...more] };
+export function baseRecipe(architecture: Architecture, more: readonly string[] = [], system: BaseSystem = {}): string {
+  const { updated } = system;
+  const base = { suite: suiteOf(system), ...BASE, packages: [...BASE.packages, ...more], ...(updated && { updated }) };
   return digestOf(architecture === USUAL_ARCHITECTURE ? base : { ...base, architecture });
 }
 
-const nameOf = (architecture: Architecture, more?: readonly string[]): string =>
-  baseRecipe(architecture, more).slice('sha256:'.length);
+const nameOf = (architecture: Architecture, more?: readonly string[], system?: BaseSystem): string =>
+  baseRecipe(architecture, more, system).slice('sha256:'.length);
 
 const record = z.object({ sha256: z.string(), packages: z.record(z.string(), z.string()) });
 
@@ -63,10 +72,11 @@ export async function debianBase(
   signal?: AbortSignal,
   architecture: Architecture = USUAL_ARCHITECTURE,
   more: readonly string[] = [],
+  system: BaseSystem = {},
 ): Promise<Base> {
-  return await kept(cache, nameOf(architecture, more), async (draft) => {
+  return await kept(cache, nameOf(architecture, more, system), async (draft) => {
     const archive = join(draft, 'base.tar');
-    await debootstrap(archive, architecture, more, signal);
+    await debootstrap(archive, suiteOf(system), architecture, more, signal);
     await unpack(archive, draft, await sha256Of(archive), signal);
     await rm(archive);
   });
@@ -132,6 +142,7 @@ async function kept(cache: string, name: string, make: (draft: string) => Promis
 
 async function debootstrap(
   archive: string,
+  suite: string,
   architecture: Architecture,
   more: readonly string[],
   signal?: AbortSignal,
@@ -146,7 +157,7 @@ async function debootstrap(
       ...BASE.excluded.map((path) => `--dpkgopt=path-exclude=${path}`),
       // Every machine makes its own host keys.
       '--customize-hook=rm -f "$1"/etc/ssh/ssh_host_*',
-      BASE.suite,
+      suite,
       archive,
     ],
     { ...(signal ? { signal } : {}), env: { SOURCE_DATE_EPOCH: String(EPOCH) } },

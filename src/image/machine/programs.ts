@@ -18,6 +18,7 @@ export function manifestOf(digest: string, inputs: ImageInputs, acquired: Acquir
     form,
     engine: { name: engine.name, version: engine.version, sha256, source, file },
     agent: agentOfInputs(inputs),
+    ...(inputs.machine?.updated && { updated: inputs.machine.updated }),
     ...manifestOfPlugins(pluginsIn(acquired)),
     files: {},
   };

@@ -3,11 +3,11 @@ import { basename, join } from 'node:path';
 import type { SshSession } from '../../channel/index.js';
 import { openHttp } from '../../engine/index.js';
 import { privateCaFix, sha256Of } from '../../lib/index.js';
-import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE, USUAL_DEBIAN } from '../../schema/index.js';
 import { BASE_PACKAGES } from './base.js';
 import { putOn, type Runner, runOn } from './remote.js';
 
-/** Packages that machines need and Debian's image for EC2 lacks, with their dependencies: paths in Debian's pool. */
+/** Packages that machines need and the cloud images of Debian 12 lack, with their dependencies: paths in Debian's pool. */
 export const CARRIED = {
   amd64: {
     'j/jansson/libjansson4_2.14-2_amd64.deb': '3fc9742f9f1a37bcb9931df6074b4d1483419ef832ad5349f47323e75fc27864',
@@ -22,6 +22,22 @@ export const CARRIED = {
     'n/nftables/libnftables1_1.0.6-2+deb12u2_arm64.deb':
       '7470db9de55d13b40bf7d4c928adce4b1e58aada8a22d614907b52a9724906b2',
     'n/nftables/nftables_1.0.6-2+deb12u2_arm64.deb': 'f5906f44fffdb190f84e3fdd6c07cba399205de5173f67e8742876a7865e2fc9',
+  },
+} as const;
+
+/** The same for Debian 13. */
+export const CARRIED_13 = {
+  amd64: {
+    'j/jansson/libjansson4_2.14-2+b3_amd64.deb': '60707a62fe6c1228c3389b12a13ca4efd76defc5532473e547a29e99cf7d2a6e',
+    'libn/libnftnl/libnftnl11_1.2.9-1_amd64.deb': '1b3eae46bfb9c6ab44e404797fb45278045f926d73974a84097ad47a3e27d983',
+    'n/nftables/libnftables1_1.1.3-1_amd64.deb': 'c7cbee3dce8452ae5c3c4269f6f52e96b896d36a46ea3c490e0e11e8ff359896',
+    'n/nftables/nftables_1.1.3-1_amd64.deb': '2ddfa61baaf3a76e2c499db9e521ba6affb226f85af0b6fef739f346ac5f0c39',
+  },
+  arm64: {
+    'j/jansson/libjansson4_2.14-2+b3_arm64.deb': '7938472b1ddfa8b0c8f58d5f44406ae7a77a342dbb502a02f6bf292b4f853ab0',
+    'libn/libnftnl/libnftnl11_1.2.9-1_arm64.deb': '070278465783af9f3c38a9465d3dec8ad51468a87b8c3a52f6451d4e95e08875',
+    'n/nftables/libnftables1_1.1.3-1_arm64.deb': '260b0790a8f567ef27d293e15c722d867de113d579c330be17d13354cd61c356',
+    'n/nftables/nftables_1.1.3-1_arm64.deb': '6cced5fccfbd80a25dfbd4bd17cc16372d08cb76c9d1159532ba0f668aa77c37',
   },
 } as const;
 
@@ -81,14 +97,15 @@ export async function installPackages(
   );
 }
 
-/** Sends a Debian 12 the packages of the packet filter, and installs them. */
+/** Sends a Debian the packages of the packet filter, and installs them. */
 export async function bringPackages(
   session: Runner,
   cache: string,
   signal: AbortSignal,
   architecture: Architecture,
 ): Promise<void> {
-  for (const { from, sha256 } of await carriedPackages(cache, signal, architecture)) {
+  const debian = Number(await runOn(session, 'report its release', '. /etc/os-release\necho "$VERSION_ID"', signal));
+  for (const { from, sha256 } of await carriedPackages(cache, signal, architecture, debian)) {
     await putOn(session, { path: `${BROUGHT}/${basename(from)}`, mode: 0o600, sha256, content: { from } }, signal);
   }
   await runOn(session, 'install them', `dpkg --install ${BROUGHT}/*.deb >&2\nrm -r ${BROUGHT}`, signal);
@@ -110,8 +127,9 @@ export async function carriedPackages(
   cache: string,
   signal: AbortSignal,
   architecture: Architecture = USUAL_ARCHITECTURE,
+  debian: number = USUAL_DEBIAN,
 ): Promise<readonly Package[]> {
-  const files = Object.entries(CARRIED[architecture]).map(async ([path, sha256]) => ({
+  const files = Object.entries((debian === 13 ? CARRIED_13 : CARRIED)[architecture]).map(async ([path, sha256]) => ({
     from: await carried(path, sha256, cache, signal),
     sha256,
   }));

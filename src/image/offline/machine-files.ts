@@ -10,7 +10,7 @@ import {
 } from '../../schema/index.js';
 import { packBase, packedBase, takeInBase } from '../machine/base.js';
 import { NODE_RUNTIME, nodeFile, nodeProgram } from '../machine/node-runtime.js';
-import { CARRIED, carriedPackages } from '../machine/stock-packages.js';
+import { CARRIED, CARRIED_13, carriedPackages } from '../machine/stock-packages.js';
 import type { CarriedFile } from './archive.js';
 
 /** Further packages in the bases of `Platform.hosts`, without and with a virtual IP address. */
@@ -36,11 +36,13 @@ export async function machineFiles(
     bases.push({ name: `bases/${name}`, path: join(scratch, name) });
   }
   const node = await nodeProgram(join(cache, 'node'), signal, architecture);
-  const packages = await carriedPackages(join(cache, 'packages'), signal, architecture);
+  const packages = await Promise.all(
+    [12, 13].map((debian) => carriedPackages(join(cache, 'packages'), signal, architecture, debian)),
+  );
   return [
     ...bases,
     { name: `node/${basename(node.path)}`, path: node.path },
-    ...packages.map(({ from }) => ({ name: `packages/${basename(from)}`, path: from })),
+    ...packages.flat().map(({ from }) => ({ name: `packages/${basename(from)}`, path: from })),
   ];
 }
 
@@ -48,7 +50,10 @@ export async function machineFiles(
 const PINNED: Readonly<Record<string, string>> = Object.fromEntries(
   architectures.options.flatMap((architecture) => [
     [`node/${nodeFile(architecture)}`, NODE_RUNTIME[architecture].program],
-    ...Object.entries(CARRIED[architecture]).map(([path, sha256]) => [`packages/${basename(path)}`, sha256]),
+    ...Object.entries({ ...CARRIED[architecture], ...CARRIED_13[architecture] }).map(([path, sha256]) => [
+      `packages/${basename(path)}`,
+      sha256,
+    ]),
   ]),
 );
 

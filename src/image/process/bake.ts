@@ -81,6 +81,7 @@ async function fill(draft: string, digest: string, { assets, inputs, acquire }: 
     form: inputs.form,
     engine: { name, version, sha256: engine.sha256, source: engine.source, file },
     agent: agentOfInputs(inputs),
+    ...(inputs.machine?.updated && { updated: inputs.machine.updated }),
     ...manifestOfPlugins(plugins),
     files: {
       ...copied,

@@ -13,6 +13,7 @@ import { type AcquiredEngine, architectureOf, assertBuiltFor, readImageInputs } 
 import { type DeclaredImage, imagesOf, type ReadyImage } from '../../platforms/index.js';
 import {
   type Architecture,
+  type BaseSystem,
   type ImageInputs,
   imageDigestOf,
   QuorateError,
@@ -34,14 +35,15 @@ export interface BakeContext {
 type Contents = Pick<
   DeclaredImage,
   'form' | 'engine' | 'architecture' | 'base' | 'base_image_id' | 'packages' | 'provision' | 'plugins'
->;
+> &
+  BaseSystem;
 
 /** The inputs of a declared image, with those of the assets in this directory and of the project's lock. */
 export async function imageInputsOf(declared: Contents, assets: string, projectDir?: string): Promise<ImageInputs> {
-  const { form, engine, base, base_image_id, packages, provision, plugins } = declared;
+  const { form, engine, base, base_image_id, packages, provision, plugins, debian, updated } = declared;
   const architecture = declared.architecture ?? USUAL_ARCHITECTURE;
   const recipe = (await imagesOf(form)).recipe(base_image_id, architecture);
-  const custom = { base, recipe, packages, provision, plugins };
+  const custom = { base, recipe, packages, provision, plugins, debian, updated };
   return readImageInputs(assets, form, { ...engine, architecture }, custom, projectDir);
 }
 

@@ -120,6 +120,6 @@ function noMember(environment: string, node: string): QuorateError {
   return new QuorateError(
     'QRT-NOT-A-MEMBER',
     `${node} is not a member of ${environment}, and only members get the key of the seal`,
-    `\`quorate peers ${environment}\` lists them; \`${deployCommand(environment)}\` adds every node of the stack.`,
+    `\`quorate node peers ${environment}\` lists them; \`${deployCommand(environment)}\` adds every node of the stack.`,
   );
 }

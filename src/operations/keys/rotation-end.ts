@@ -66,6 +66,6 @@ function unfinished({ spec: { environment } }: StepContext, why: string): Quorat
   return new QuorateError(
     'QRT-NOT-REACHED',
     `the keys are replaced, but the old ones may still open new snapshots: ${why}`,
-    `Check \`quorate logs ${environment}\`, run \`quorate step-down ${environment}\`, and rotate again.`,
+    `Check \`quorate logs ${environment}\`, run \`quorate node step-down ${environment}\`, and rotate again.`,
   );
 }

@@ -118,6 +118,6 @@ function oldData({ desired }: PlanContext, node: string): QuorateError {
   return new QuorateError(
     'QRT-OLD-DATA',
     `${node} is not a member, and cannot join with the Raft data of its earlier membership`,
-    `Wipe it and join it again: quorate rejoin ${desired.environment} ${node}.`,
+    `Wipe it and join it again: quorate node rejoin ${desired.environment} ${node}.`,
   );
 }

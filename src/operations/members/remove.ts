@@ -116,7 +116,7 @@ export function assertMayBeRemoved(planContext: PlanContext, node: string, leade
         ? `${node} is the leader, and the leader cannot be removed`
         : `without ${node} there would be ${after.tolerance + after.quorum} live of ${after.voters.length} voters, and ${after.quorum} are needed`,
       node === leader
-        ? `Move leadership first: quorate step-down ${desired.environment}.`
+        ? `Move leadership first: quorate node step-down ${desired.environment}.`
         : `Bring back the voters that are down: ${deployCommand(desired.environment)}.`,
     );
   }
@@ -133,7 +133,7 @@ export function assertMayBeRemoved(planContext: PlanContext, node: string, leade
   throw new QuorateError(
     'QRT-NODE-UNREACHABLE',
     `${node} cannot be reached, and its machine is not known to have stopped: it may still serve`,
-    `Make sure that it is off and stays off, then confirm it: quorate remove ${desired.environment} ${node} --lost.`,
+    `Make sure that it is off and stays off, then confirm it: quorate node remove ${desired.environment} ${node} --lost.`,
   );
 }
 
@@ -152,6 +152,6 @@ function notAMember({ members, desired }: PlanContext, node: string): QuorateErr
   return new QuorateError(
     'QRT-NOT-A-MEMBER',
     `${node} is not in the Raft configuration; members are ${[...members].join(', ')}`,
-    `\`quorate peers ${desired.environment}\` lists them. Nothing was changed.`,
+    `\`quorate node peers ${desired.environment}\` lists them. Nothing was changed.`,
   );
 }

@@ -42,7 +42,7 @@ async function bake({ ec2, base_image_id, provision }: DeclaredImage, baker: Bak
       dial: way ? (address) => openTunnel({ region }, { id: way.id, dnsName: way.dns_name }, address) : undefined,
       tags: location.tags,
     },
-    base: baseOf(base_image_id, architectureOf(baker.inputs)),
+    base: baseOf(base_image_id, architectureOf(baker.inputs), baker.inputs.machine),
     staging: bakeBucketFor(location, baker.store),
     images: join(baker.images, 'ec2'),
     cache: cacheDirectory(),

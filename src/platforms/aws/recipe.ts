@@ -1,5 +1,5 @@
 import { BASE_PACKAGES, CARRIED } from '../../image/index.js';
-import { type Architecture, digestOf } from '../../schema/index.js';
+import { type Architecture, type BaseSystem, digestOf, USUAL_DEBIAN } from '../../schema/index.js';
 import { AMAZON_SET_UP } from './image/amazon-machine.js';
 
 /** Debian's AMI that builders start from. Its name stands for the same contents in every region, but its id differs. */
@@ -16,14 +16,20 @@ interface OwnAmi {
 
 export type BaseAmi = DebianAmi | OwnAmi;
 
-/** Debian 12 of 23 September 2026, as published by the Debian project. */
-export function debianAmi(architecture: Architecture): DebianAmi {
-  return { owner: '136693071363', name: `debian-12-${architecture}-20260923-2610` };
+/** As the Debian project publishes it: Debian 12 of 23 September 2026, or a pattern for the newest of a release. */
+export function debianAmi(architecture: Architecture, { debian, updated }: BaseSystem = {}): DebianAmi {
+  const release = debian ?? USUAL_DEBIAN;
+  const build = release === USUAL_DEBIAN && !updated ? '20260923-2610' : '2*';
+  return { owner: '136693071363', name: `debian-${release}-${architecture}-${build}` };
 }
 
 /** The AMI with this id; without an id, Debian's. */
-export function baseOf(baseImageId: string | null | undefined, architecture: Architecture): BaseAmi {
-  return baseImageId ? { id: baseImageId } : debianAmi(architecture);
+export function baseOf(
+  baseImageId: string | null | undefined,
+  architecture: Architecture,
+  system?: BaseSystem,
+): BaseAmi {
+  return baseImageId ? { id: baseImageId } : debianAmi(architecture, system);
 }
 
 /** Digest of what images on EC2 are made from; part of each image's own digest. */

@@ -18,7 +18,7 @@ import { AFTER_CLOUD_INIT, type HostKeyCheck, onceBooted, userData, verifiedHost
 import { SET_UP_USER } from './recipe.js';
 import { type Generation, Generations } from './records.js';
 import { assertAddress, assertFit, inspectServer } from './requirements.js';
-import { asRoot, installMissing, setUp } from './set-up.js';
+import { asRoot, installMissing, setUp, upgradePackages } from './set-up.js';
 
 /** What the life of a machine needs of its environment. */
 interface Owner extends Pick<ClientOwner, 'name' | 'store' | 'paths'> {
@@ -119,7 +119,9 @@ export async function takeOn(owner: Owner, declared: DeclaredMachine, ctx: Setup
     const found = await inspectServer(login, signal);
     assertFit(found, { name, address, architecture, operators });
     const root = asRoot(login);
-    const carried = isClosed && found.system === 'debian 12' ? architecture : undefined;
+    const carried = isClosed && found.system.startsWith('debian ') ? architecture : undefined;
+    // A closed network reaches no mirror. Its cloud has started the server from the newest stock image.
+    if (image.manifest.updated && !isClosed) await upgradePackages(root, { signal, progress });
     await installMissing(root, declared.packages, { signal, progress, carried });
     await records.change(id, { set_up: 'begun' });
     const request = { dir, manifest: image.manifest, architecture, steps: declared.provision, identity };
@@ -141,7 +143,7 @@ async function withServer(owner: Owner, { generation: id, server_id, address }: 
     throw new QuorateError(
       'QRT-SERVER-TWIN',
       `the server ${server_id} has the name and the user data of ${known.name}, which another server has used`,
-      `Nothing was sent to it. Deploy again: the slot gets a server with a new name. If the first one does not exist any more, declare it lost first: quorate remove ${owner.name} ${id} --lost.`,
+      `Nothing was sent to it. Deploy again: the slot gets a server with a new name. If the first one does not exist any more, declare it lost first: quorate node remove ${owner.name} ${id} --lost.`,
     );
   }
   if (known.set_up === 'done') return known;

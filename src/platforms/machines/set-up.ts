@@ -38,7 +38,7 @@ const APT = 'apt-get -qq -o DPkg::Lock::Timeout=300';
 /**
  * Installs the packages that the stock system lacks, from its own mirror. Can be repeated.
  *
- * @param ctx `carried`: the architecture of a Debian 12 that reaches no mirror, and gets the packet filter from here
+ * @param ctx `carried`: the architecture of a Debian that reaches no mirror, and gets the packet filter from here
  * @throws QuorateError `QRT-BAKE-PACKAGES`
  */
 export async function installMissing(
@@ -71,6 +71,21 @@ DEBIAN_FRONTEND=noninteractive ${APT} -y install --no-install-recommends ${missi
       "Let new servers reach their distribution's mirror, or give them an image that has these packages; then deploy again.",
       { cause: error },
     );
+  });
+}
+
+/** Installs the updates of the server's distribution. Can be repeated. @throws QuorateError `QRT-BAKE-PACKAGES` */
+export async function upgradePackages(root: Runner, { signal, progress }: SetupContext): Promise<void> {
+  progress('install updates');
+  const script = `systemctl stop apt-daily.timer apt-daily-upgrade.timer 2>/dev/null || true
+update() { ${APT} --error-on=any update >&2; }
+update || { sleep 10; update; }
+DEBIAN_FRONTEND=noninteractive ${APT} -y -o DPkg::Options::=--force-confold --with-new-pkgs upgrade >&2 </dev/null`;
+  await runOn(root, 'install its updates', script, signal).catch((cause: unknown) => {
+    signal.throwIfAborted();
+    const fix =
+      "Let new servers reach their distribution's mirror, or remove this stack from `bases` in quorate.lock.json; then deploy again.";
+    throw new QuorateError('QRT-BAKE-PACKAGES', reasonOf(cause), fix, { cause });
   });
 }
 

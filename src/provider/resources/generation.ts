@@ -34,7 +34,7 @@ export const generation = defineResource(quorateGeneration).handledBy({
       const why = 'failure' in condition ? `${condition.failure}. ` : '';
       warn(
         `${id} does not answer`,
-        `${why}It is kept, because it is not known to be down. If ${name} will not come back: quorate remove ${environment.name} ${id} --lost, then deploy.`,
+        `${why}It is kept, because it is not known to be down. If ${name} will not come back: quorate node remove ${environment.name} ${id} --lost, then deploy.`,
       );
     }
     if (state === 'stopped' && (await isOutage(environment))) {

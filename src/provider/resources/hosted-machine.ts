@@ -76,7 +76,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       if (cause) return warn(`${cause.code}: ${cause.message}`, cause.fix);
       return warn(
         `neither ${prior.id} nor its host ${prior.host} answers`,
-        `It may still run, so it stays a member. If the host is dead, declare it lost first: quorate remove ${prior.environment} ${prior.id} --lost`,
+        `It may still run, so it stays a member. If the host is dead, declare it lost first: quorate node remove ${prior.environment} ${prior.id} --lost`,
       );
     }
     set('status', 'running');

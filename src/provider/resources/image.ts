@@ -8,7 +8,8 @@ import { OWN_INPUTS, quorateImage } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
 import type { HandlerContext } from '../framework/index.js';
 
-const { form, engine, architecture, base, base_image_id, packages, provision, plugins } = quorateImage.attributes;
+const { form, engine, architecture, base, base_image_id, packages, provision, plugins, debian, updated } =
+  quorateImage.attributes;
 /** The attributes that determine the digest. */
 const declared = z.object({
   form: form.type,
@@ -16,6 +17,8 @@ const declared = z.object({
   architecture: architecture.type.nullable(),
   base: base.type.nullable(),
   base_image_id: base_image_id.type.nullable(),
+  debian: debian.type.nullable(),
+  updated: updated.type.nullable(),
   packages: packages.type.nullable(),
   provision: provision.type,
   plugins: plugins.type.nullable(),

@@ -1,5 +1,5 @@
 // Rows for `quorate_image`.
-import { USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { USUAL_ARCHITECTURE, USUAL_DEBIAN } from '../../schema/index.js';
 import type { quorateImage, StateOf } from '../../schema/resources/index.js';
 import { field } from '../value/json.js';
 import {
@@ -70,6 +70,8 @@ export const IMAGE: Rows<StateOf<(typeof quorateImage)['attributes']>> = {
     whole: block({ added: SOFTWARE, removed: SOFTWARE }),
     fields: { file: DERIVED, sha256: { format: 'hidden', judge: always(SOFTWARE) } },
   },
+  debian: { ...HARMLESS, name: 'image.debian', default: USUAL_DEBIAN },
+  updated: { ...HARMLESS, name: 'security updates of the base system' },
   base_image_id: { name: 'platform.builder.baseImageId', judge: always(SOFTWARE) },
   provision: {
     name: 'image.provision',

@@ -7,7 +7,7 @@ import {
   imageDigest,
   imageForm,
 } from '../../protocol/index.js';
-import { bakeLocation, ownBase, provisioningStep } from '../image.js';
+import { bakeLocation, debianRelease, ownBase, provisioningStep } from '../image.js';
 import { computed, optional, required, resourceSchema } from './attributes.js';
 
 /** Placeholder for the digest of the provider's own inputs, which a configuration written manually cannot know. */
@@ -34,9 +34,13 @@ export const quorateImage = resourceSchema('quorate_image', 'A machine image, id
     { description: 'The engine release in the image, and which artifacts of it are accepted.' },
   ),
   architecture: optional(architecture, { description: 'Processor architecture of the machines; without it, amd64.' }),
-  base: optional(ownBase, { description: 'Root file system that a machine image is made from, instead of Debian 12.' }),
+  base: optional(ownBase, { description: 'Root file system that a machine image is made from, instead of Debian.' }),
   base_image_id: optional(z.string(), {
     description: "AMI that the builder of an image on EC2 starts from, instead of Debian's own.",
+  }),
+  debian: optional(debianRelease, { description: 'Release of Debian: 12, the default, or 13.' }),
+  updated: optional(z.string().regex(/^\d{4}-\d\d-\d\d$/), {
+    description: 'A day, as YYYY-MM-DD. A later one replaces the machines by ones with current packages.',
   }),
   packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)), {
     description: 'Debian packages that the platform needs in its machines, in addition to those of every machine.',

@@ -89,7 +89,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
       });
       const refused = await quorate('join', lab.environment, follower);
       expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-OLD-DATA') });
-      expect(refused.text).toContain(`quorate rejoin ${lab.environment} ${follower}`);
+      expect(refused.text).toContain(`quorate node rejoin ${lab.environment} ${follower}`);
       const rejoined = await quorate('rejoin', lab.environment, follower);
       expect(rejoined.exitCode, rejoined.text).toBe(0);
       expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });

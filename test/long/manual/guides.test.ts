@@ -128,7 +128,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       }));
 
     test('healing and compaction', () =>
-      reader.page('guides/heal-and-compact', async () => {
+      reader.page('guides/keep-running', async () => {
         await reader.next(/prod/);
         // Compaction needs a healthy cluster, so its lines are typed before a machine is lost.
         const [watch, install] = [reader.take(), reader.take()];

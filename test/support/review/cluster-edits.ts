@@ -184,6 +184,7 @@ export const CLUSTER_EDITS: readonly Case[] = [
     (image: NonNullable<Props['image']>) => ({ image, platform: Platform.local({ machines: 'nspawn' }) }),
     [
       ['image.plugins', {}, { plugins: [{ type: 'auth', name: 'a', path: 'a', sha256: 'a'.repeat(64) }] }, CODE, ''],
+      ['image.debian', {}, { debian: 13 }, '', ''],
       ['image.base', {}, base('a'), CODE, CODE],
       ['image.base.sha256', base('a'), base('b'), CODE, CODE],
       ['image.provision', {}, { provision: [{ name: 'a', script: 'true' }] }, CODE, CODE],

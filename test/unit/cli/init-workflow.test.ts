@@ -90,8 +90,8 @@ test.each([
   ['git+ssh://git@example.org/team/quorate.git', true],
   ['github:team/quorate', true],
   ['team/quorate#main', true],
-  ['file:vendor/quorate-0.2.0.tgz', false],
-  ['https://example.org/quorate-0.2.0.tgz', false],
+  ['file:vendor/quorate-0.3.0.tgz', false],
+  ['https://example.org/quorate-0.3.0.tgz', false],
   ['^0.2.0', false],
 ])('Quorate from %s is replaced by an archive that a workflow can install: %s', async (spec, isReplaced) => {
   writeFileSync(path.join(dir, 'package.json'), JSON.stringify({ dependencies: { quorate: spec } }));
@@ -102,7 +102,7 @@ test.each([
 });
 
 test('an archive outside the project, which a workflow does not have, is reported', async () => {
-  writeFileSync(path.join(dir, 'package.json'), '{ "dependencies": { "quorate": "file:../quorate-0.2.0.tgz" } }');
+  writeFileSync(path.join(dir, 'package.json'), '{ "dependencies": { "quorate": "file:../quorate-0.3.0.tgz" } }');
   const { stdout } = await call(initCommand, dir, ['--yes', '--no-install']);
   expect(stdout).toContain('move it into the project');
 });

@@ -44,7 +44,7 @@ function fixFor(ctx: PlanContext, missing: readonly string[]): string {
     if (report === null) {
       return `Bring ${id} back, or replace its machine: when the platform reports it as gone, ${deployCommand(environment)} creates a new one.`;
     }
-    return `Wipe ${id} and let it join again with the data of the others: quorate rejoin ${environment} ${id}.`;
+    return `Wipe ${id} and let it join again with the data of the others: quorate node rejoin ${environment} ${id}.`;
   });
   return [...new Set(fixes)].join(' ');
 }

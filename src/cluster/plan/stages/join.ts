@@ -114,6 +114,6 @@ function foreignData(nodes: readonly string[]): Decision {
   return held(
     'QRT-FOREIGN-DATA',
     `There is raft data on ${list(nodes)} that this cluster knows nothing of: expected an empty node.`,
-    'Replace the machine, or wipe it: quorate rejoin ENV NODE.',
+    'Replace the machine, or wipe it: quorate node rejoin ENV NODE.',
   );
 }

@@ -20,7 +20,7 @@ export const checkUnknown: Stage = (ctx) => {
       held(
         'QRT-NODE-UNKNOWN',
         `${states}: no answer, and it is not known to be down; it is not removed.`,
-        `Wait until the platform reports its state, or declare it lost: quorate remove ${ctx.desired.environment} ${unknown[0] ?? 'NODE'} --lost.`,
+        `Wait until the platform reports its state, or declare it lost: quorate node remove ${ctx.desired.environment} ${unknown[0] ?? 'NODE'} --lost.`,
       ),
   });
 };

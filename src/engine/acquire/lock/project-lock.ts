@@ -26,6 +26,8 @@ const projectLock = z.object({
   schema: z.literal(1),
   engines: z.array(projectEntry).default([]),
   plugins: z.array(lockedPlugin).default([]),
+  /** By environment, the day of the last `quorate upgrade --base`. */
+  bases: z.record(z.string(), z.iso.date()).optional(),
 });
 export type ProjectLock = z.infer<typeof projectLock>;
 
@@ -76,11 +78,16 @@ function defectOf(text: string, cause: unknown): string {
  */
 export async function recordInProject(
   projectDir: string | undefined,
-  { engines = [], plugins = [] }: Partial<Pick<ProjectLock, 'engines' | 'plugins'>>,
+  { engines = [], plugins = [], bases }: Partial<Omit<ProjectLock, 'schema'>>,
 ): Promise<boolean> {
   const path = projectLockPath(projectDir);
   const before = readProjectLock(projectDir);
-  const after = { ...before, engines: merged(before.engines, engines), plugins: merged(before.plugins, plugins) };
+  const after = {
+    ...before,
+    engines: merged(before.engines, engines),
+    plugins: merged(before.plugins, plugins),
+    ...(bases && { bases: { ...before.bases, ...bases } }),
+  };
   if (JSON.stringify(after) === JSON.stringify(before)) return false;
   await writeFileAtomically(path, `${JSON.stringify(after, null, 2)}\n`, { mode: 0o644 }).catch((cause: unknown) => {
     throw new QuorateError(

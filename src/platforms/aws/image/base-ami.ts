@@ -18,7 +18,7 @@ export async function baseAmi(ec2: Ec2, base: BaseAmi, architecture: Architectur
   throw new QuorateError(
     'QRT-BASE-IMAGE',
     `the pinned base image ${name} of account ${owner} is not available in ${ec2.region}: expected it to be available, received ${found?.state ?? 'none'}`,
-    'Debian withdraws images that are old: use a version of Quorate that pins a newer one, or copy that image into the region while another one has it.',
+    'Debian withdraws images that are old: run `npx quorate upgrade ENV --base`, which takes the newest.',
   );
 }
 
@@ -48,15 +48,15 @@ async function ownAmi(ec2: Ec2, id: string, architecture: Architecture): Promise
   return found;
 }
 
-const SYSTEM = 'debian 12';
+const SYSTEM = 'debian 12 or 13';
 
 /** Checks the system of a builder that was started from an AMI of the user's own. @throws QuorateError `QRT-BASE-IMAGE` */
 export async function assertSystem(session: SshSession, id: string, signal: AbortSignal): Promise<void> {
   const found = (
     await runOn(session, 'identify its system', '. /etc/os-release\necho "$ID $VERSION_ID"', signal)
   ).trim();
-  if (found === SYSTEM) return;
-  throw unfitBase(id, `expected the system ${SYSTEM}, received ${found}`, 'Specify an AMI with Debian 12.');
+  if (/^debian 1[23]$/.test(found)) return;
+  throw unfitBase(id, `expected the system ${SYSTEM}, received ${found}`, 'Specify an AMI with Debian 12 or 13.');
 }
 
 /** An AMI of the user's own from which no image can be baked. */

@@ -1,0 +1,56 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { QuorateError } from '../../schema/index.js';
+import { packageManagerOf } from '../init/package-manager.js';
+import { setUpSteps } from '../init/review-workflow.js';
+
+/**
+ * Writes the GitHub workflow that opens a pull request for every fix, and returns its path in the project.
+ *
+ * @param hasBase whether it also moves the base system forward, once a month
+ * @throws QuorateError `QRT-PROJECT` if the file exists
+ */
+export function writeUpgradeWorkflow(root: string, environment: string, hasBase: boolean): string {
+  const name = `.github/workflows/upgrade-${environment}.yml`;
+  const file = join(root, name);
+  if (existsSync(file)) throw new QuorateError('QRT-PROJECT', `${name} exists`, 'Delete it to get a new one.');
+  const manager = packageManagerOf(root);
+  const monthly = hasBase ? '[ "$(date -u +%d)" != 01 ] || set -- --base\n          ' : '';
+  const text = `# Opens a pull request when ${environment} can take a fix. It needs no access to the cluster.
+#
+# UPGRADE_TOKEN may write contents and pull requests: a pull request opened with the job's own token starts no review.
+name: upgrade ${environment}
+
+on:
+  schedule:
+    - cron: '17 5 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  upgrade:
+    runs-on: ubuntu-latest
+    steps:
+${setUpSteps(manager)}
+      - run: |
+          ${monthly}${manager.quorate} upgrade ${environment} --no-review --json${hasBase ? ' "$@"' : ''} > "$RUNNER_TEMP/upgrade.json"
+      - env:
+          GH_TOKEN: \${{ secrets.UPGRADE_TOKEN }}
+        run: |
+          [ "$(jq -r .result "$RUNNER_TEMP/upgrade.json")" = changed ] || exit 0
+          release=$(jq -r '[.to, .base // empty] | join("-")' "$RUNNER_TEMP/upgrade.json")
+          branch="upgrade/${environment}-$release"
+          gh auth setup-git
+          if git ls-remote --exit-code --heads origin "$branch"; then exit 0; fi
+          git switch --create "$branch"
+          git add --all
+          git -c user.name=upgrade -c user.email=upgrade@example.com commit --message "Upgrade ${environment} to $release"
+          git push origin "$branch"
+          gh pr create --head "$branch" --title "Upgrade ${environment} to $release" --body 'Prepared by quorate upgrade.'
+`;
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text, { flag: 'wx' });
+  return name;
+}
