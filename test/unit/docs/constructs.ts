@@ -12,7 +12,10 @@ export function constructsPage(index: string): string {
     '',
     'Everything that a stack imports from `quorate`. [Getting started](../getting-started.md) has a complete stack.',
     '',
-    ...found.flatMap(section),
+    'A name with `?` is optional, and has no default unless one is given. Changing a property that is marked *replaces*',
+    'replaces the machines or nodes that it applies to; *restarts* means that the nodes restart, one at a time.',
+    '',
+    ...found.flatMap((declaration) => section(declaration, found)),
   ]
     .join('\n')
     .replace(/\n+$/, '\n');
@@ -43,18 +46,27 @@ const isDocumented = (node: ts.Node): node is Documented =>
 const nameOf = ({ name }: { readonly name?: ts.Node }) => name?.getText() ?? '';
 const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ').trim();
 
-function section(declaration: Documented): string[] {
+/** Descriptions that only repeat the name of their type. */
+const BOILERPLATE = /^(Properties|Further settings) of [^.]+\.\s*/;
+
+/** Sentences that the page explains once, by the mark that stands for them. */
+const EFFECTS = {
+  replaces: / A change replaces (the machines|the nodes?|them)\./,
+  restarts: / A change restarts the nodes, one at a time\./,
+};
+
+function section(declaration: Documented, all: readonly Documented[]): string[] {
   const members = ts.isFunctionDeclaration(declaration)
     ? []
     : ts.isInterfaceDeclaration(declaration)
-      ? declaration.members.filter(ts.isPropertySignature).map(property)
+      ? propertiesOf(declaration).map((node) => property(node, all))
       : declaration.members.filter(isPublic).map(member);
+  const description = textOf(declaration).replace(BOILERPLATE, '');
   const example = ts.getJSDocTags(declaration).find(({ tagName }) => tagName.text === 'example');
   return [
     `## ${nameOf(declaration)}`,
     '',
-    textOf(declaration),
-    '',
+    ...(description ? [description, ''] : []),
     ...(example ? ['```ts', `${ts.getTextOfJSDocComment(example.comment)}`.trim(), '```', ''] : []),
     ...members,
     ...(members.length > 0 ? [''] : []),
@@ -80,12 +92,36 @@ function parameter({ name, type, questionToken, initializer }: ts.ParameterDecla
   return questionToken || initializer ? `${said}?` : said;
 }
 
-function property(node: ts.PropertySignature): string {
-  const absent = ts.getJSDocTags(node).find(({ tagName }) => tagName.text === 'default');
-  const type = inOneLine(node.type?.getText() ?? '').replace(/^Readonly<(.*)>$/, '$1');
-  const kind = node.questionToken ? `\`${type}\`, optional` : `\`${type}\``;
-  const otherwise = absent ? ` Default: ${inOneLine(`${ts.getTextOfJSDocComment(absent.comment)}`)}.` : '';
-  return `- \`${nameOf(node)}\` (${kind})${textOf(node) ? ` ${textOf(node)}` : ''}${otherwise}`;
+const propertiesOf = (declaration: Documented) =>
+  ts.isInterfaceDeclaration(declaration) ? declaration.members.filter(ts.isPropertySignature) : [];
+
+function property(node: ts.PropertySignature, all: readonly Documented[]): string {
+  const type = inOneLine(node.type?.getText() ?? '')
+    .replace(/^Readonly<(.*)>$/, '$1')
+    .replaceAll(/readonly | \| undefined$/g, '');
+  const text = textOf(node);
+  const effect = Object.entries(EFFECTS).find(([, sentence]) => sentence.test(text));
+  const head = `- \`${nameOf(node)}${node.questionToken ? '?' : ''}\` (\`${type}\`${effect ? `, *${effect[0]}*` : ''})`;
+  const description = referenceTo(node, all) ?? (effect ? text.replace(effect[1], '') : text);
+  return [head, description, defaultOf(node)].filter(Boolean).join(' ');
+}
+
+/** Shorter descriptions are easier to read again than to look up. */
+const LONG = 80;
+
+/** A link to an earlier type that has this property with the same long description. */
+function referenceTo(node: ts.PropertySignature, all: readonly Documented[]): string | undefined {
+  const text = textOf(node);
+  const isSame = (other: ts.PropertySignature) => nameOf(other) === nameOf(node) && textOf(other) === text;
+  const first = all.find((declaration) => propertiesOf(declaration).some(isSame));
+  if (text.length < LONG || !first || first === node.parent) return undefined;
+  return `As in [${nameOf(first)}](#${nameOf(first).toLowerCase()}).`;
+}
+
+function defaultOf(node: ts.PropertySignature): string {
+  const tag = ts.getJSDocTags(node).find(({ tagName }) => tagName.text === 'default');
+  const value = inOneLine(ts.getTextOfJSDocComment(tag?.comment) ?? 'none');
+  return /^(none|nothing|nowhere)$/.test(value) ? '' : `Default: ${value}.`;
 }
 
 /** The description of a docstring, in one line, with links as code. */

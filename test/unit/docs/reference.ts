@@ -1,6 +1,14 @@
 import type { Attribute, AttributeType, ObjectMember, ResourceSchema } from '../../../src/schema/resources/index.js';
 
 const NAMES = { string: 'String', number: 'Number', bool: 'Boolean' } as const;
+const ANY_OF = new Intl.ListFormat('en-GB', { type: 'disjunction' });
+
+/** Attributes whose members are listed under another attribute. */
+const SAME_MEMBERS: Readonly<Record<string, string>> = {
+  'quorate_cluster.former_seal': '`seal`',
+  'quorate_preflight.site': '[that site](quorate_operator.md)',
+  'quorate_storage_lock.site': '[that site](quorate_operator.md)',
+};
 
 /** A page on a resource, as registries of providers show it. */
 export function resourcePage(schema: ResourceSchema, example: string): string {
@@ -8,42 +16,38 @@ export function resourcePage(schema: ResourceSchema, example: string): string {
   const entries = Object.entries(attributes).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const section = (title: string, kinds: readonly string[]) => {
     const found = entries.filter(([, { kind }]) => kinds.includes(kind));
-    const lines = found.map(([name, attribute]) => attributeLine(name, attribute, shapes[name] as AttributeType));
-    return found.length === 0 ? [] : [`### ${title}`, '', ...lines, ''];
+    const lines = found.flatMap(([name, attribute]) => {
+      const shape = shapes[name] as AttributeType;
+      const line = attributeLine(name, attribute, shape);
+      const original = SAME_MEMBERS[`${type}.${name}`];
+      return original ? [`${line} Its members are those of ${original}.`] : [line, ...memberLines(shape, '  ')];
+    });
+    return found.length === 0 ? [] : [`## ${title}`, '', ...lines, ''];
   };
-  const nested = entries.flatMap(([name]) => nestedSections(name, shapes[name] as AttributeType));
+  const replacing = entries.filter(([, { requiresReplace }]) => requiresReplace).map(([name]) => `\`${name}\``);
   return [
     `# ${type}`,
     '',
     description,
     '',
-    '## Example',
-    '',
     '```hcl',
     example,
     '```',
     '',
-    '## Schema',
-    '',
+    ...(replacing.length > 0 ? [`Changing ${ANY_OF.format(replacing)} forces a replacement.`, ''] : []),
     ...section('Required', ['required']),
     ...section('Optional', ['optional', 'defaulted']),
     ...section('Read-only', ['computed']),
-    ...nested,
   ]
     .join('\n')
     .replace(/\n+$/, '\n');
 }
 
-function attributeLine(
-  name: string,
-  { description, requiresReplace, default: value }: Attribute,
-  shape: AttributeType,
-) {
+function attributeLine(name: string, { description, default: value }: Attribute, shape: AttributeType) {
   if (description === '') throw new Error(`${name} has no description`);
-  const replaces = requiresReplace ? ' Changing it forces a replacement.' : '';
   const absent =
     value === undefined || /^sha256:f+$/.test(String(value)) ? '' : ` Default: \`${JSON.stringify(value)}\`.`;
-  return `- \`${name}\` (${typeName(shape)}) ${description}${replaces}${absent}${seeBelow(name, shape)}`;
+  return `- \`${name}\` (${typeName(shape)}) ${description}${absent}`;
 }
 
 function typeName(shape: AttributeType): string {
@@ -57,16 +61,14 @@ function membersOf(shape: AttributeType): Readonly<Record<string, ObjectMember>>
   return shape.kind === 'object' ? shape.members : null;
 }
 
-const seeBelow = (path: string, shape: AttributeType) =>
-  membersOf(shape) ? ` See [below](#members-of-${path.replaceAll(/[^a-z0-9_]/g, '')}).` : '';
-
-function nestedSections(path: string, shape: AttributeType): string[] {
-  const members = Object.entries(membersOf(shape) ?? {});
-  if (members.length === 0) return [];
-  const lines = members.map(([name, { type, optional, absent }]) => {
-    const value = absent === null || absent === undefined ? '' : `, default \`${JSON.stringify(absent)}\``;
-    return `- \`${name}\` (${typeName(type)}, ${optional ? 'optional' : 'required'}${value})${seeBelow(`${path}.${name}`, type)}`;
-  });
-  const deeper = members.flatMap(([name, { type }]) => nestedSections(`${path}.${name}`, type));
-  return [`### Members of ${path}`, '', ...lines, '', ...deeper];
+/** A nested list of an object's members. Those of the same type and default share a line. */
+function memberLines(shape: AttributeType, indent: string): string[] {
+  const groups = new Map<string, string[]>();
+  for (const [name, { type, optional, absent }] of Object.entries(membersOf(shape) ?? {})) {
+    const presence = optional ? 'optional' : 'required';
+    const detail = absent === null || absent === undefined ? presence : `default \`${JSON.stringify(absent)}\``;
+    const text = [`(${typeName(type)}, ${detail})`, ...memberLines(type, `${indent}  `)].join('\n');
+    groups.set(text, [...(groups.get(text) ?? []), `\`${name}\``]);
+  }
+  return Array.from(groups, ([text, names]) => `${indent}- ${names.join(', ')} ${text}`);
 }

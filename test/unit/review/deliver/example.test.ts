@@ -9,6 +9,15 @@ import { reviewReal } from '../../../support/review/review.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
+/** The comment without the full list of steps, and with the attributes of only one resource. */
+function abridged(body: string): string {
+  const resources = /<details><summary>[^<]*<code>.*?<\/details>\n\n<\/details>\n\n/gs;
+  const excerpt = body
+    .replace(/<details><summary>All \d+ steps.*?<\/details>\n\n/s, '')
+    .replaceAll(resources, (block) => (block.includes('<code>quorate_image.') ? block : ''));
+  return `*This example is abridged: a real comment also lists every step, and the attributes of every resource.*\n\n${excerpt}`;
+}
+
 describe('the comment that the documentation shows', () => {
   let github: GitHubStandIn;
   let body: string;
@@ -22,7 +31,7 @@ describe('the comment that the documentation shows', () => {
 
   it('is the comment that is posted for an upgrade of the lab', async () => {
     expect(problemsOf(body)).toEqual([]);
-    await expect(body).toMatchFileSnapshot(join(ROOT, 'docs/examples/comment.md'));
+    await expect(abridged(body)).toMatchFileSnapshot(join(ROOT, 'docs/examples/comment.md'));
   });
 
   it('has its terminal form in the guide', async () => {
