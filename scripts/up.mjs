@@ -9,6 +9,7 @@ const environment = process.argv[2] ?? 'lab';
 
 await setUp();
 if (process.env.QUORATE_LAB_MACHINES === 'nspawn') await installMachinePackages();
+if (environment === 'lab') await chooseEngine();
 await orEnd(runQuorate(['doctor', environment, '--quiet']));
 await orEnd(run(process.execPath, [join(root, 'scripts', 'synth.mjs')]));
 await orEnd(runQuorate(['engine', 'fetch', ...enginesOf(environment)]));
@@ -29,6 +30,23 @@ const commands = [
 ];
 const width = Math.max(...commands.map(([command]) => command.length));
 process.stdout.write(`\nNext:\n${commands.map(([command, what]) => `  ${command.padEnd(width)}  ${what}\n`).join('')}`);
+
+/** A new lab gets the newest safe release, if its vendor can be reached. The stack's own needs only a package registry. */
+async function chooseEngine() {
+  const { env } = process;
+  if (
+    env.QUORATE_LAB_ENGINE ||
+    env.QUORATE_ENGINE_NEWS === 'off' ||
+    existsSync(join(root, '.quorate/lab/cluster/spec'))
+  )
+    return;
+  const [{ newest }] = JSON.parse(readFileSync(join(root, 'src/schema/release-data.json'), 'utf8')).openbao.supported;
+  env.QUORATE_LAB_ENGINE = `openbao@${newest}`;
+  // The stack specifies it already, so this only locks it.
+  if ((await runQuorate(['upgrade', 'lab', '--to', newest, '--no-review'])) === 0) return;
+  process.stderr.write(`OpenBao ${newest} is not available here: the lab starts on the newest tested release.\n`);
+  delete env.QUORATE_LAB_ENGINE;
+}
 
 /** Ends with the code of a step that failed. The step has already printed the reason. */
 async function orEnd(step) {

@@ -35,7 +35,7 @@ jobs:
       - run: brew install opentofu
       - run: npm ci
       - run: npm run build
-      - run: npx quorate engine fetch openbao@2.6.2 openbao@2.7.2
+      - run: node bin/quorate.mjs engine fetch openbao@2.6.2 openbao@2.7.2
       # On macOS these tests use the host itself instead of the simulated Mac.
       - run: npx vitest run test/e2e/mac.test.ts test/e2e/parts/os.test.ts
 

@@ -142,7 +142,7 @@ jobs:
         with:
           role-to-assume: ${{ vars.AWS_DEPLOYER_ROLE }}
           aws-region: eu-west-1
-      - run: npx quorate deploy prod --approved approved/review.json --post github
+      - run: npm exec --offline --no -- quorate deploy prod --approved approved/review.json --post github
         env:
           GITHUB_TOKEN: ${{ github.token }}
           QUORATE_APPROVAL_KEY: ${{ secrets.QUORATE_APPROVAL_KEY }}

@@ -33,6 +33,8 @@ export async function installFor(tier, env = process.env) {
   }
   const tofu = await fromCondaForge('opentofu', '1.11.5', 'bin/tofu');
   if (tofu) env.QUORATE_TOFU ||= join(tofu, 'bin/tofu');
+  await fromCondaForge('actionlint', '1.7.12', 'bin/actionlint');
+  await fromCondaForge('shellcheck', '0.10.0', 'bin/shellcheck');
   // The versions that the constructs name, and `quorate init --with-configuration`.
   const bindings = JSON.parse(readFileSync(join(root, 'node_modules/@cdktf/provider-aws/package.json'), 'utf8'));
   await fromCondaForge('terraform-provider-aws', bindings.cdktf.provider.version, 'plugins');

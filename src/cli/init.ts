@@ -10,6 +10,7 @@ import { configurationLines, IGNORED, mainLines, type ProjectStyle, prodLines, p
 import { generateOperatorKey } from './init/holders.js';
 import { packageManagerOf } from './init/package-manager.js';
 import {
+  FORK,
   hasQuorate,
   install,
   missingPackages,
@@ -17,6 +18,7 @@ import {
   obstacleInCi,
   ownSpec,
   readPackage,
+  withFork,
 } from './init/packages.js';
 import { TEMPLATES } from './init/platform-stacks.js';
 import { type TargetOptions, targetOf } from './init/target.js';
@@ -32,6 +34,7 @@ const FOR_WORKFLOW = {
 
 interface InitOptions extends TargetOptions {
   readonly install: boolean;
+  readonly cdk: 'cdktf' | 'cdktn';
   readonly withConfiguration: boolean;
 }
 
@@ -45,6 +48,9 @@ export function initCommand(io: CommandIO = processIO): Command {
   const command = new Command('init')
     .addOption(hosts.conflicts(['platform', 'withConfiguration']))
     .addOption(platform.choices(Object.keys(TEMPLATES)).conflicts('withConfiguration'))
+    .addOption(
+      new Option('--cdk <name>', 'CDKTF, or its fork CDK Terrain').choices(['cdktf', 'cdktn']).default('cdktf'),
+    )
     .option('--yes', 'ask nothing; with --hosts, accept unknown host keys and hold the key shares alone', false)
     .option('--with-configuration', 'also give the lab a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
@@ -57,6 +63,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const exists = (name: string) => existsSync(join(cwd, name));
   const isEmpty = (options.hosts ?? options.platform) !== undefined && !exists('package.json');
   const known = isEmpty ? NEW_PACKAGE.content : readPackage(cwd);
+  const forked = options.cdk === 'cdktn' ? withFork(known) : null;
   const manager = packageManagerOf(cwd);
   const { withConfiguration } = options;
   const style: ProjectStyle = { suffix: known.type === 'module' ? '.js' : '', manager, withConfiguration };
@@ -68,12 +75,13 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const files = { ...(isEmpty && { 'package.json': NEW_PACKAGE.text }), ...projectFiles(style, version, target) };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
-  const specs = missingPackages(known, target?.packages);
+  const specs = missingPackages(forked ?? known, { ...target?.packages, ...(forked && FORK) });
   const obstacle = missing.some(([name]) => name.startsWith('.github/')) ? obstacleInCi(known) : null;
   const needsQuorate = obstacle === 'git' || (target !== undefined && !hasQuorate(cwd, known));
 
   const changes = [
     ...missing.map(([name]) => `write    ${name}`),
+    ...(forked ? [`declare  cdktf as ${FORK.cdktf}`] : []),
     ...(target?.generatesKey ? ['generate your PGP key'] : []),
     ...[...(needsQuorate ? ['quorate'] : []), ...specs].map((spec) => `install  ${spec}`),
   ];
@@ -85,10 +93,15 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
     writeFileSync(join(cwd, name), text, { flag: 'wx' });
     io.print(`wrote ${name}`);
   }
+  if (forked)
+    writeFileSync(
+      join(cwd, 'package.json'),
+      `${JSON.stringify({ ...(isEmpty && { private: true }), ...forked }, null, 2)}\n`,
+    );
   if (obstacle) io.print(FOR_WORKFLOW[obstacle]);
   for (const line of toAdd(cwd, isProject, style, target !== undefined)) io.print(line);
   try {
-    if (packages.length > 0) await install(io, manager, packages, options.install);
+    if (packages.length > 0 || forked) await install(io, manager, packages, options.install);
   } finally {
     if (key) io.print(key.notice);
   }

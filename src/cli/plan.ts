@@ -11,8 +11,10 @@ import {
 } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { paintFor } from '../schema/index.js';
+import { hasStacks } from '../terraform/synthesis.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
+import { stackDiffers } from './plan/stack-edits.js';
 import { renderPlan } from './render/plan.js';
 
 /** Exit code of a plan: scripts tell "nothing to do" from "a deploy would work" from "a deploy would stop". */
@@ -21,7 +23,7 @@ export const PLAN_EXIT: Readonly<Record<PlanReport['outcome'], number>> = { noth
 /** `quorate plan ENV`: what the next deploy would do to the membership. Changes nothing. */
 export function planCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('plan')
-    .description('show the steps that bring the cluster to what the stack declares; changes nothing')
+    .description('show the steps that bring the cluster to what the last deploy declared; changes nothing')
     .option('--json', 'print the plan as JSON', false)
     .addHelpText(
       'after',
@@ -36,7 +38,17 @@ export function planCommand(io: CommandIO = processIO): Command {
         await assertCurrentStore(environment, observed.observation);
         const planned = planReportOf(observed.spec, observed.observation, Date.now(), observed.namespaces);
         const report = { ...planned, risks: [...planned.risks, ...(await urlRisks(environment, observed, planned))] };
-        io.print(json ? JSON.stringify(report, null, 2) : renderPlan(report, paintFor(io.interactive, io.env)));
+        const differs = await stackDiffers(io.cwd, environment);
+        const diff = `\`npx quorate diff ${name}\``;
+        if (differs && !json)
+          io.print(`The stack was edited: ${diff} shows what that changes. This plan leaves the edits out.\n`);
+        io.print(
+          json
+            ? JSON.stringify({ ...report, stack_differs: differs }, null, 2)
+            : renderPlan(report, paintFor(io.interactive, io.env)),
+        );
+        if (differs === null && !json && hasStacks(io.cwd))
+          io.note(`The stack could not be compared with the last deploy: see ${diff}.`);
         return PLAN_EXIT[report.outcome];
       }),
     );

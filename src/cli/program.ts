@@ -1,9 +1,43 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { type CommandIO, processIO } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 
 type Listed = readonly [summary: string, load: (io: CommandIO) => Promise<Command>];
+
+/** The commands of `node`. Released versions had them at the top, where they still work, unlisted. */
+const OF_NODES: Readonly<Record<string, Listed>> = {
+  peers: [
+    'show the Raft configuration, as the active node reports it',
+    async (io) => (await import('./peers.js')).peersCommand(io),
+  ],
+  'step-down': [
+    'move leadership away from the active node',
+    async (io) => (await import('./rejoin.js')).stepDownCommand(io),
+  ],
+  remove: ['remove a member', async (io) => (await import('./rejoin.js')).removeCommand(io)],
+  join: ['join an empty node of the stack to the cluster', async (io) => (await import('./rejoin.js')).joinCommand(io)],
+  rejoin: [
+    'remove a node from the cluster, wipe its data, and join it again',
+    async (io) => (await import('./rejoin.js')).rejoinCommand(io),
+  ],
+};
+
+/** What `quorate --help` lists, in lines that fit 80 columns. */
+const EVERYDAY: Readonly<Record<string, string>> = {
+  init: 'create a project',
+  diff: 'show what a deploy would change',
+  deploy: 'plan, review and apply a stack',
+  status: "show the cluster's health, its problems and their fixes",
+  login: 'log in, or create the first administrators',
+  exec: 'run a command as a client of the cluster',
+  upgrade: 'put the newest safe release into the stack',
+  reboot: 'patch and reboot the servers, one at a time',
+  snapshot: 'take, list and verify backups',
+  heal: 'repair the cluster, and do its routine work',
+  logs: 'show the logs of the nodes',
+  doctor: 'check the workstation and the servers',
+};
 
 /** Commands by their heading in the help. Each is loaded only when it is called, so that `quorate` starts fast. */
 const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
@@ -28,6 +62,10 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'remove a local environment: processes, data, keys and Terraform state',
       async (io) => (await import('./down.js')).downCommand(io),
     ],
+    completion: [
+      'print the completion script for bash, zsh or fish',
+      async (io) => (await import('./completion.js')).completionCommand(io, commandsFor),
+    ],
   },
   'Every day:': {
     login: ['log in, or create the first administrators', async (io) => (await import('./login.js')).loginCommand(io)],
@@ -37,7 +75,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       async () => (await import('./diff.js')).diffCommand(),
     ],
     upgrade: [
-      'change a stack to the newest safe release of its engine, and show the review',
+      'change only files: put the newest safe release into a stack, and show the review',
       async (io) => (await import('./upgrade.js')).upgradeCommand(io),
     ],
     reboot: [
@@ -46,10 +84,6 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
     plan: ['show what would be done to the membership', async (io) => (await import('./plan.js')).planCommand(io)],
     watch: ['follow an operation live', async (io) => (await import('./watch.js')).watchCommand(io)],
-    peers: [
-      'show the Raft configuration, as the active node reports it',
-      async (io) => (await import('./peers.js')).peersCommand(io),
-    ],
     snapshot: [
       'take, list, verify, copy and prune snapshots',
       async (io) => (await import('./snapshot.js')).snapshotCommand(io),
@@ -98,7 +132,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'write an archive for a bug report, without secrets',
       async (io) => (await import('./support.js')).supportCommand(io),
     ],
-    heal: ['replace lost machines, repair members', async (io) => (await import('./heal.js')).healCommand(io)],
+    heal: ['repair the cluster, and do its routine work', async (io) => (await import('./heal.js')).healCommand(io)],
     secret: [
       'compare single secrets with a snapshot, restore them, and rescue those that only one node can read',
       async (io) => (await import('./secret.js')).secretCommand(io),
@@ -124,19 +158,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
       'end a pause; the next deploy continues what was stopped',
       async (io) => (await import('./pause.js')).resumeCommand(io),
     ],
-    'step-down': [
-      'move leadership away from the active node',
-      async (io) => (await import('./rejoin.js')).stepDownCommand(io),
-    ],
-    remove: ['remove a member', async (io) => (await import('./rejoin.js')).removeCommand(io)],
-    join: [
-      'join an empty node of the stack to the cluster',
-      async (io) => (await import('./rejoin.js')).joinCommand(io),
-    ],
-    rejoin: [
-      'remove a node from the cluster, wipe its data, and join it again',
-      async (io) => (await import('./rejoin.js')).rejoinCommand(io),
-    ],
+    node: ['list, remove and join single nodes, or move leadership', nodeCommand],
     configure: [
       'repair the settings of the engine',
       async (io) => (await import('./configure.js')).configureCommand(io),
@@ -188,18 +210,42 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   },
 };
 
-const COMMANDS = Object.entries(GROUPS).flatMap(([group, commands]) =>
+const UNLISTED = '';
+const COMMANDS = Object.entries({ ...GROUPS, [UNLISTED]: OF_NODES }).flatMap(([group, commands]) =>
   Object.entries(commands).map(([name, [summary, load]]) => ({ group, name, summary, load })),
 );
+const LISTED = COMMANDS.filter(({ group }) => group !== UNLISTED);
 
 /** The program with the one command that the arguments name. When they name none, it only lists the commands. */
 export async function programFor([first, second]: readonly string[], io: CommandIO = processIO): Promise<Command> {
   const named = COMMANDS.find(({ name }) => name === (first === 'help' ? second : first));
   if (named && first !== 'help') assertRunsOn(process.platform, named.name);
   if (named) return programOf([await loaded(named, io)]);
+  if (['help', '--help'].includes(first ?? '') && second === '--all') return listing();
   // Commander also finds a command after options, as in `quorate -- status`.
-  if (second !== undefined) return await wholeProgram(io);
-  return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
+  if (second !== undefined) return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, io))));
+  const text = [
+    'Usage: quorate [--version] <command> [environment] [options]\n',
+    `${packageJson.description}\n`,
+    ...Object.entries(EVERYDAY).map(([name, summary]) => `  ${name.padEnd(10)}${summary}`),
+    '\n`quorate help --all` lists all commands, `quorate help COMMAND` describes one.\n',
+  ];
+  return listing().configureHelp({ formatHelp: () => text.join('\n') });
+}
+
+function listing(): Command {
+  return programOf(LISTED.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
+}
+
+/** The listing, or the program with the one command of this name. */
+function commandsFor(name: string): Promise<Command> {
+  return programFor([name]);
+}
+
+async function nodeCommand(io: CommandIO): Promise<Command> {
+  const node = new Command('node');
+  for (const one of COMMANDS.filter(({ group }) => group === UNLISTED)) node.addCommand(await loaded(one, io));
+  return node;
 }
 
 function assertRunsOn(system: string, command: string): void {
@@ -207,9 +253,9 @@ function assertRunsOn(system: string, command: string): void {
   throw new QuorateError('QRT-PLATFORM', 'only `quorate review` runs on Windows', 'Use WSL 2.');
 }
 
-/** The program with all commands. */
+/** The program with all listed commands. */
 export async function wholeProgram(io: CommandIO = processIO): Promise<Command> {
-  return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, io))));
+  return programOf(await Promise.all(LISTED.map((one) => loaded(one, io))));
 }
 
 async function loaded({ group, summary, load }: (typeof COMMANDS)[number], io: CommandIO): Promise<Command> {
@@ -227,11 +273,17 @@ function programOf(commands: readonly Command[]): Command {
     .commandsGroup('Begin here:')
     .helpCommand(true);
   for (const command of commands) program.addCommand(command);
-  throwInsteadOfExiting(program);
+  adjust(program);
   return program;
 }
 
-function throwInsteadOfExiting(command: Command): void {
+/** Makes every command throw instead of exiting, and accept both names of a confirmation. */
+function adjust(command: Command): void {
   command.exitOverride();
-  for (const one of command.commands) throwInsteadOfExiting(one);
+  const has = (flag: string) => command.options.some(({ long }) => long === flag);
+  // In `init`, --yes also trusts unknown host keys, which a habit from Terraform must not do.
+  if (has('--yes') && command.name() !== 'init')
+    command.addOption(new Option('--auto-approve').implies({ yes: true }).hideHelp());
+  else if (has('--auto-approve')) command.addOption(new Option('--yes').implies({ autoApprove: true }).hideHelp());
+  for (const one of command.commands) adjust(one);
 }

@@ -23,7 +23,15 @@ export {
   readPlanningAccess,
   tryPlanningAccess,
 } from './planning-access.js';
-export { environmentOf, findProjectDir, notDeployed, originalName, stackName, validName } from './project.js';
+export {
+  environmentOf,
+  environmentsIn,
+  findProjectDir,
+  notDeployed,
+  originalName,
+  stackName,
+  validName,
+} from './project.js';
 export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from './seal-server.js';
 export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';

@@ -64,7 +64,7 @@ export function notDeployed({ name, paths }: Environment): QuorateError {
 }
 
 /** Names of the environments below this directory to which a cluster was deployed. */
-function environmentsIn(root: string): string[] {
+export function environmentsIn(root: string): string[] {
   if (!existsSync(root)) return [];
   const names = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   return names.map(({ name }) => name).filter((name) => existsSync(join(root, name, 'cluster', 'spec')));

@@ -205,7 +205,7 @@ function stackOf(
   }
   for (const { level, constructPath, message } of found.annotations)
     note(`${plainLevel(level)}: ${message} [${constructPath}]`);
-  if (found.annotations.some(({ level }) => level === '@cdktf/error')) {
+  if (found.annotations.some(({ level }) => plainLevel(level) === 'error')) {
     throw new QuorateError('QRT-SYNTH', `${name} has errors, see above`, 'Fix the stack, then run the command again.');
   }
   return {
@@ -239,5 +239,5 @@ function changeOf(file: string): number | undefined {
 }
 
 function plainLevel(level: string): string {
-  return level.replace(/^@cdktf\//, '').replace(/^warn$/, 'warning');
+  return level.replace(/^@cdkt[fn]\//, '').replace(/^warn$/, 'warning');
 }

@@ -19,8 +19,30 @@ const PACKAGES = {
   '@types/node': '^20.19.43',
 } as const;
 
+/** CDK Terrain under the name of the project that it forked, so that Quorate and the provider bindings import it. */
+export const FORK = { cdktf: 'npm:cdktn@0.24.0', constructs: '~10.6.0' } as const;
+
+/**
+ * Declares the fork in package.json. npm also needs an override, because the provider bindings ask for cdktf 0.21.
+ *
+ * @throws QuorateError `QRT-PROJECT` if the project declares cdktf itself
+ */
+export function withFork(known: PackageFile): PackageFile {
+  const declared = known.devDependencies['cdktf'] ?? known.dependencies['cdktf'];
+  if (declared !== undefined && !declared.startsWith('npm:cdktn@')) {
+    const fix = 'Remove it from package.json, and run the command again.';
+    throw new QuorateError('QRT-PROJECT', `this project depends on cdktf ${declared}`, fix);
+  }
+  return {
+    ...known,
+    devDependencies: { ...known.devDependencies, ...(declared === undefined && { cdktf: FORK.cdktf }) },
+    overrides: { ...known.overrides, cdktf: '$cdktf' },
+  };
+}
+
 const packageFile = z.looseObject({
   type: z.string().optional(),
+  overrides: z.record(z.string(), z.unknown()).optional(),
   dependencies: z.record(z.string(), z.string()).default({}),
   devDependencies: z.record(z.string(), z.string()).default({}),
 });

@@ -53,7 +53,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 /** Two images, and room for the data of two nodes. */
 const MIN_MIB = 1024;
-/** The newest version of glibc's symbols that Node.js 22 links to. */
+/** The newest version of glibc's symbols that Node.js 24 links to. */
 const MIN_GLIBC = '2.28';
 /** What a node's table needs of nft and the kernel. */
 const FILTER_FEATURES = `table inet quorate-check {

@@ -1,48 +1,59 @@
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Lab } from '../../support/labs/lab.js';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { startPlanning } from '../../support/aws/planning.js';
+import { HAS_PROVIDER } from '../../support/aws/provider.js';
+import { CHECKOUT, pack } from '../../support/package/project.js';
+import { Workstation } from '../../support/package/workstation.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
 
-const FORK = 'npm:cdktn@0.24.0';
-/** Packages that the project has itself. There must be one copy of each, because classes of two copies do not match. */
-const SHARED = ['cdktf', 'constructs', '.package-lock.json', '.bin'];
+const CDKTF_DEPLOY = `'${join(CHECKOUT, 'node_modules/.bin/cdktf')}' deploy prod --auto-approve`;
+const LIBRARY = `node -p "require('./node_modules/cdktf/package.json').name"; find node_modules -type d -name cdktf -prune`;
 
-describe('the fork of cdktf in place of cdktf', () => {
-  let lab: Lab;
+describe.runIf(HAS_RIG)('the stacks of init, with CDKTF and its fork', { timeout: 1_800_000 }, () => {
+  let user: Workstation;
+  let init: string;
   beforeAll(async () => {
-    lab = Lab.create({ label: 'fork' });
-    await installFork(lab);
+    user = new Workstation();
+    init = `npm init -y; npm install ${await pack(user.home)}; npx quorate init --yes`;
   });
-  afterAll(() => lab.remove());
+  afterAll(() => user.remove());
 
-  test('the same stack synthesises, deploys, is healthy, and deploys again with no changes', async () => {
-    await lab.deploy();
-    expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, failure_tolerance: 1 });
-    expect((await lab.deploy()).text).toContain('nothing to do');
+  test('`cdktf deploy prod` deploys and upgrades three servers, and `quorate plan` notices the edit between', async () => {
+    const type = (lines: string) => user.type(lines, 'cdktf');
+    await type(`${init} --hosts ${await user.rentServers()}; sed -i 's/2.7.2/2.7.1/' stacks/prod.ts; ${CDKTF_DEPLOY}`);
+    expect(await type('npx quorate status prod')).toMatch(/^prod: healthy, openbao 2.7.1/);
+    expect(JSON.parse(await type('npx quorate plan prod --json')).stack_differs).toBe(false);
+    expect(await type('npx quorate upgrade prod --to 2.7.2 --no-review')).toMatch(/^This changes only files/);
+    expect(await type('npx quorate plan prod')).toMatch(/^The stack was edited: `npx quorate diff prod`/);
+    await type(CDKTF_DEPLOY);
+    expect(await type('npx quorate status prod')).toMatch(/^prod: healthy, openbao 2.7.2.*\n.*3 voters/);
+  });
+
+  test('the fork deploys three servers, and then has nothing to do', async () => {
+    const type = (lines: string) => user.type(lines, 'fork');
+    await type(`${init} --cdk cdktn --hosts ${await user.rentServers()}`);
+    expect(await type(LIBRARY)).toBe('cdktn\nnode_modules/cdktf');
+    expect(await type('npx tsc; npx quorate deploy prod --yes; npx quorate status prod')).toMatch(/^prod: healthy/m);
+    expect(await type('npm exec --offline --no -- quorate deploy prod --yes')).toContain('nothing to do');
+  });
+
+  test.runIf(HAS_PROVIDER)('the fork plans a cluster on AWS', async () => {
+    const [dir, stack] = ['aws', 'aws/cdktf.out/stacks/prod'];
+    await user.type(`${init} --cdk cdktn --platform aws`, dir);
+    expect(await user.type(LIBRARY, dir)).toBe('cdktn\nnode_modules/cdktf');
+    // A plan does not read the plugin, which cannot be downloaded here.
+    const fillIn = `sed -i "s/'FILL-IN'/'acme'/; s/version: 'v0.1.1'/path: 'kms', sha256: '${'a'.repeat(64)}'/" stacks/prod.ts
+gpg --batch --passphrase '' --quick-generate-key ops@example.com default default never
+mkdir -p stacks/holders; gpg --armor --export > stacks/holders/ops.asc; gpgconf --kill all
+node --import tsx main.ts`;
+    await user.type(fillIn, dir);
+    const { provider, account, stop } = await startPlanning({ dir: join(user.home, dir) }, join(user.home, stack));
+    onTestFinished(stop);
+    const plan = await user.type('terraform init -no-color; terraform plan -no-color -input=false', stack, {
+      ...provider,
+      ...account,
+    });
+    expect(plan.match(/aws_instance\.machines\S+ will be created/g)).toHaveLength(5);
+    expect(plan).toMatch(/debian += 13/);
   });
 });
-
-/** Gives the lab's project its own node_modules, in which `cdktf` is the fork and all other packages are the same. */
-async function installFork(lab: Lab): Promise<void> {
-  const modules = path.join(lab.dir, 'node_modules');
-  const original = readlinkSync(modules);
-  const scratch = mkdtempSync(path.join(tmpdir(), 'fork-'));
-  try {
-    writeFileSync(path.join(scratch, 'package.json'), JSON.stringify({ dependencies: { cdktf: FORK } }));
-    await execa('npm', ['install', '--no-audit', '--no-fund', '--ignore-scripts'], { cwd: scratch });
-    rmSync(modules);
-    mkdirSync(modules);
-    for (const name of readdirSync(original)) {
-      if (name !== 'cdktf') symlinkSync(path.join(original, name), path.join(modules, name));
-    }
-    const installed = path.join(scratch, 'node_modules');
-    cpSync(path.join(installed, 'cdktf'), path.join(modules, 'cdktf'), { recursive: true });
-    for (const name of readdirSync(installed).filter((each) => !SHARED.includes(each))) {
-      cpSync(path.join(installed, name), path.join(modules, 'cdktf/node_modules', name), { recursive: true });
-    }
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
-}

@@ -1,10 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { SshSession } from '../../../src/channel/index.js';
+import { asRoot, installMissing, upgradePackages } from '../../../src/platforms/machines/set-up.js';
 import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { whileCounting } from '../../support/labs/counting-client.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
+import { makeServers, type Server } from '../../support/platforms/hosts/servers.js';
+import { HAS_RIG, startRig } from '../../support/stock/rig.js';
 
 const main = (environment: string) => `import { App, LocalBackend, TerraformStack } from 'cdktf';
 import { Engine, HaCluster, Platform, Seal } from '../src/constructs/index.js';
@@ -20,6 +24,29 @@ new HaCluster(stack, 'vault', {
 });
 app.synth();
 `;
+
+test.runIf(HAS_RIG)('a stock Debian 13 takes the carried packet filter, and its updates', async () => {
+  const rig = await startRig({ kind: 'nspawn' });
+  onTestFinished(() => rig.stop());
+  const [{ address, identityFile, hostKey }] = (await makeServers(rig, ['one'], ['debian-13'])) as [Server];
+  const login = await SshSession.connect({
+    host: address,
+    user: 'admin',
+    hostKey,
+    privateKey: readFileSync(identityFile, 'utf8'),
+  });
+  onTestFinished(() => login.close());
+  const lines: string[] = [];
+  const ctx = { signal: new AbortController().signal, progress: (line: string) => void lines.push(line) };
+  await installMissing(asRoot(login), [], { ...ctx, carried: 'amd64' });
+  expect(lines).toEqual(['bring nftables']);
+  expect(await rig.run('one', 'nft --version')).toContain('v1.1.3');
+  await rig.run('one', "sed -i '/^Package: hostname$/,/^Version:/s/^Version:.*/Version: 0.1/' /var/lib/dpkg/status");
+  const version = () => rig.run('one', 'dpkg-query --show hostname');
+  expect(await version()).toBe('hostname\t0.1');
+  await upgradePackages(asRoot(login), ctx);
+  expect(await version()).toMatch(/\t3\./);
+});
 
 test.runIf(HAS_MACHINES)('baked machines move to a current Debian 13, blue/green', { timeout: 1_800_000 }, async () => {
   const lab = Lab.create({ label: 'base', main });

@@ -17,7 +17,7 @@ export interface Planning {
 }
 
 /** Starts an account for plans of a synthesised stack, whose state becomes a file. */
-export async function startPlanning(lab: Lab, stack: string): Promise<Planning> {
+export async function startPlanning(lab: Pick<Lab, 'dir'>, stack: string): Promise<Planning> {
   const file = path.join(stack, 'cdk.tf.json');
   const { terraform, ...rest } = synthesised.parse(JSON.parse(readFileSync(file, 'utf8')));
   writeFileSync(file, JSON.stringify({ ...rest, terraform: { ...terraform, backend: undefined } }));

@@ -12,10 +12,11 @@ const NODE = 'a-00000001';
 /** Commands that change a running cluster, with the arguments that they need. */
 const CHANGING: Readonly<Record<string, readonly string[]>> = {
   adopt: ['test', '--snapshot', 'old.snap'],
-  'step-down': ['test'],
-  remove: ['test', NODE],
-  join: ['test', NODE],
-  rejoin: ['test', NODE],
+  reboot: ['test'],
+  'node step-down': ['test'],
+  'node remove': ['test', NODE],
+  'node join': ['test', NODE],
+  'node rejoin': ['test', NODE],
   'snapshot take': ['test'],
   'snapshot escrow': ['test'],
   'snapshot prune': ['test'],
@@ -49,7 +50,7 @@ const CHANGING: Readonly<Record<string, readonly string[]>> = {
 const READING = [
   'status',
   'plan',
-  'peers',
+  'node peers',
   'logs',
   'support',
   'snapshot list',
@@ -71,6 +72,7 @@ const READING = [
 const APART: Readonly<Record<string, string>> = {
   watch: 'follows the journal, and what it prints are its lines',
   'lab exercise': 'is made of the other commands, each with a lock and a journal of its own',
+  completion: 'prints what a shell evaluates',
   login: 'prints a token and nothing else',
   'keys decrypt': 'prints only a share, for a pipe',
   env: 'prints what a shell evaluates',

@@ -8,13 +8,14 @@ const COMMANDS = [
   'status',
   'env',
   'down',
+  'completion',
   'login',
   'exec',
   'diff',
   'upgrade',
+  'reboot',
   'plan',
   'watch',
-  'peers',
   'snapshot',
   'monitor',
   'drill',
@@ -36,10 +37,7 @@ const COMMANDS = [
   'failover',
   'pause',
   'resume',
-  'step-down',
-  'remove',
-  'join',
-  'rejoin',
+  'node',
   'configure',
   'keys',
   'unseal',
@@ -69,17 +67,20 @@ test('`help COMMAND` describes that command', async () => {
   expect(command?.helpInformation()).toMatch(/<environment>\n\nshow the cluster.*--watch/s);
 });
 
-test.each(COMMANDS)('%s is loaded alone, and its help states its exit codes', async (name) => {
-  const program = await programFor([name]);
-  expect(program.commands.map((command) => command.name())).toEqual([name]);
-  const [command] = program.commands;
-  const leaves = command?.commands.length ? command.commands : [command];
-  for (const leaf of leaves) {
-    let help = '';
-    leaf?.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-    expect(help).toMatch(/Exit codes: 0 /);
-  }
-});
+test.each([...COMMANDS, 'peers', 'step-down', 'remove', 'join', 'rejoin'])(
+  '%s is loaded alone, and its help states its exit codes',
+  async (name) => {
+    const program = await programFor([name]);
+    expect(program.commands.map((command) => command.name())).toEqual([name]);
+    const [command] = program.commands;
+    const leaves = command?.commands.length ? command.commands : [command];
+    for (const leaf of leaves) {
+      let help = '';
+      leaf?.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+      expect(help).toMatch(/Exit codes: 0 /);
+    }
+  },
+);
 
 test.each([
   [['status'], 'commander.missingArgument'],
@@ -88,6 +89,9 @@ test.each([
   [['env', 'lab', '--shell', 'tcsh'], 'commander.invalidArgument'],
   [['restore', 'lab'], 'commander.missingMandatoryOptionValue'],
   [['monitor', 'lab', '--out', 'x', '--manual', 'file:///docs'], 'commander.invalidArgument'],
+  [['init', '--auto-approve'], 'commander.unknownOption'],
+  [['reboot', 'prod', '--run', ''], 'commander.invalidArgument'],
+  [['heal', 'prod', '--reboot'], 'commander.error'],
   [['no-such-command'], 'commander.unknownCommand'],
 ])('%j is refused before anything is done', async (args, code) => {
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
@@ -98,8 +102,25 @@ test.each([
   stderr.mockRestore();
 });
 
-test('the help begins with the commands of a first cluster, and has no list without a topic', async () => {
-  const help = (await programFor([])).helpInformation();
+test('the help fits a screen of 80 by 24, and lists a dozen commands that exist', async () => {
+  const help = (await programFor(['--help'])).helpInformation();
+  expect(help).toMatch(/^(.{0,80}\n){1,23}$/);
+  expect(help.match(/(?<=^ {2})\S+/gm)?.filter((name) => COMMANDS.includes(name))).toHaveLength(12);
+});
+
+test.each([
+  ['deploy prod --yes', 'autoApprove'],
+  ['destroy prod --yes', 'autoApprove'],
+  ['down prod --auto-approve', 'yes'],
+  ['recover quorum prod --auto-approve', 'yes'],
+])('%s is confirmed', async (line, option) => {
+  const program = await programFor(line.split(' '));
+  program.hook('preAction', (_, command) => Promise.reject(command.opts()));
+  await expect(program.parseAsync(line.split(' '), { from: 'user' })).rejects.toMatchObject({ [option]: true });
+});
+
+test('the full help begins with the commands of a first cluster, and has no list without a topic', async () => {
+  const help = (await programFor(['help', '--all'])).helpInformation();
   expect(help).toMatch(/Begin here:\n {2}init .*\n {2}deploy .*\n {2}status .*\n {2}env .*\n {2}down .*\nEvery day:/s);
   expect(help).not.toContain('Commands:');
 });

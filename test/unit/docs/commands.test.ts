@@ -15,7 +15,7 @@ const PAGES = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'action.yml'];
 const TEXTS = /\.(ts|mjs|md|ya?ml|hbs|service)$/;
 
 /** What begins like a command and is none: units of certificates, a mark on consoles, a sentence. */
-const NO_COMMANDS = /^(node|seal|observer|operator|agent|admin|host|run)\b/;
+const NO_COMMANDS = /^(node$|help|seal|observer|operator|agent|admin|host|run)\b/;
 
 /** Lines with one of these have options of other programs. */
 const OTHER_PROGRAMS =

@@ -11,7 +11,6 @@ import { command } from '../../../../src/drivers/nspawn/command.js';
 import { boot, cutPower, isRunning, powerOff } from '../../../../src/drivers/nspawn/container.js';
 import { unplug } from '../../../../src/drivers/nspawn/fabric.js';
 import { mountRoot, unmountRoot } from '../../../../src/drivers/nspawn/root.js';
-import { debianAmi } from '../../../../src/platforms/aws/recipe.js';
 import { firstProcessOf } from '../../drivers/nspawn/inside.js';
 import { diskOfBuilder, keepDisk, letIn, originOf } from './builder-disks.js';
 import { Changes } from './changes.js';
@@ -169,7 +168,7 @@ export class Instances {
     const { dir, roots, debian } = this.props;
     const { Images } = await this.#client.send(new DescribeImagesCommand({ ImageIds: [ImageId] }));
     const [image] = Images ?? [];
-    if (image?.Name === debianAmi('amd64').name) return { lower: debian, isDebian: true };
+    if (image?.Name?.startsWith('debian-')) return { lower: debian, isDebian: true };
     const digest = image?.Tags?.find(({ Key }) => Key === 'quorate:image')?.Value ?? '';
     const root = roots.get(digest);
     if (root !== undefined) return { lower: root, isDebian: false };

@@ -309,7 +309,9 @@ export class World {
     );
 
     const Debian = { Name: debianAmi('amd64').name, RootDeviceName: '/dev/xvda', Architecture: 'x86_64' as const };
-    await this.ec2.send(new RegisterImageCommand(Debian));
+    // New stacks take the newest Debian 13, which boots the same system here.
+    for (const Name of [Debian.Name, 'debian-13-amd64-20261201-1'])
+      await this.ec2.send(new RegisterImageCommand({ ...Debian, Name }));
 
     const services = ['kms', 's3', 'sts', 'monitoring'].map((service) => `${service}.${region}.amazonaws.com`);
     const buckets = ['snapshots', 'audit'].map(

@@ -1,0 +1,41 @@
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, test } from 'vitest';
+import { packageManagerOf } from '../../../src/cli/init/package-manager.js';
+import { reviewWorkflow } from '../../../src/cli/init/review-workflow.js';
+import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
+import { cacheDirectory } from '../../../src/lib/index.js';
+import { CHECKOUT } from '../../support/package/project.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
+
+const ACTIONLINT = join(cacheDirectory(), 'actionlint-1.7.12/bin/actionlint');
+const SHELLCHECK = join(cacheDirectory(), 'shellcheck-0.10.0/bin/shellcheck');
+const run = execa({ cwd: CHECKOUT, reject: false, all: true });
+const filesIn = (dir: string) => readdirSync(join(CHECKOUT, dir)).map((name) => join(dir, name));
+
+describe.runIf(process.env['CI'] || existsSync(ACTIONLINT))('the linters accept', () => {
+  test('our workflows, and those that are generated', async () => {
+    const dir = await temporaryDir();
+    writeFileSync(join(dir, 'review.yml'), reviewWorkflow(packageManagerOf(dir)));
+    const generated = ['review.yml', writeUpgradeWorkflow(dir, 'prod', true), writeUpgradeWorkflow(dir, 'own', false)];
+    const files = [
+      ...filesIn('.github/workflows'),
+      'docs/examples/workflow.yml',
+      ...generated.map((name) => join(dir, name)),
+    ];
+    expect(await run(ACTIONLINT, ['-shellcheck', SHELLCHECK, ...files])).toMatchObject({ all: '', exitCode: 0 });
+  });
+
+  test('the scripts for releases and trials', async () => {
+    expect(await run(SHELLCHECK, ['scripts/release.sh', ...filesIn('scripts/trials')])).toMatchObject({
+      all: '',
+      exitCode: 0,
+    });
+  });
+});
+
+test('a release stops at a tag that is not the version', async () => {
+  const refused = await run('bash', ['scripts/release.sh', 'v0.0.1', 'https://example.com/a', await temporaryDir()]);
+  expect(refused).toMatchObject({ all: expect.stringContaining('the tag is v0.0.1'), exitCode: 1 });
+});
