@@ -99,7 +99,7 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
     if (!previous.has(text)) io.note(text);
     current.add(text);
   };
-  const routine = new Routine({ ...io, note }, environment, rules, recipients);
+  const routine = new Routine({ ...io, note, progress: io.note }, environment, rules, recipients);
   return await interruptible(async (signal) => {
     if (!options.watch) return codes[await routine.pass(signal)];
     while (!signal.aborted) {

@@ -179,8 +179,8 @@ export class Seal {
   }
 
   /**
-   * A key that exists only in the nodes' memory: a node that starts gets it from the others, and every removal of a
-   * member rotates it. Needs no key service, and a disk alone opens nothing. When all nodes were off at once, `quorate
+   * A key that exists only in the nodes' memory: a node that starts gets it from the others, and it is rotated when
+   * a server leaves. Needs no key service, and a disk alone opens nothing. When all nodes were off at once, `quorate
    * unseal` brings the key back, from the environment's store or from the shares of its holders. With `tpm` or
    * `hsm`, each node also keeps a wrapped copy on its disk, and the cluster comes back by itself.
    *

@@ -5,6 +5,7 @@ import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
 import { benchMainJob, type MainJobFigure } from './main-job.js';
 import { describe } from './measure.js';
+import { benchPauses } from './pauses.js';
 import { benchReview } from './review.js';
 import { benchLeaderLoss } from './rollout/leader-loss.js';
 import { benchLeadership } from './rollout/leadership.js';
@@ -17,6 +18,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'main-job': benchMainJob,
   command: benchCommand,
   servers: benchServers,
+  'pauses-openbao': (runs) => benchPauses(runs, 'openbao@2.7.1', 'openbao@2.7.2'),
+  'pauses-vault': (runs) => benchPauses(runs, 'vault@1.21.3', 'vault@1.21.4'),
   'slow-link': benchSlowLink,
   images: benchImages,
   machines: benchMachines,

@@ -51,7 +51,8 @@ export class Routine {
   readonly #duties: readonly Duty[];
 
   constructor(
-    private readonly io: Pick<CommandIO, 'cwd' | 'note'>,
+    /** `progress` gets the steps of duties, and `note` what a pass may repeat. */
+    private readonly io: Pick<CommandIO, 'cwd' | 'note'> & Pick<DutyContext, 'progress'>,
     private readonly environment: Environment,
     private readonly rules: RoutineRules,
     private readonly recipients: Recipients,
@@ -104,7 +105,7 @@ export class Routine {
     const isWaiting = result === 'done' && Object.keys((await readLosses(environment.store)).lost).length > 0;
     const isRepaired = result === 'done' && !isWaiting;
     for (const duty of this.#duties)
-      await this.#attempt(duty, { environment, spec, signal, progress: io.note }, isRepaired);
+      await this.#attempt(duty, { environment, spec, signal, progress: io.progress }, isRepaired);
     const status = await this.#readStatus(isRepaired);
     const problems = status.problems.filter(({ code }) => !(isWaiting && OF_A_LOSS.includes(code)));
     if (result !== 'done' && problems.length === 0)

@@ -73,7 +73,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
 
     test('a new version of Quorate', () =>
       reader.page('upgrade-quorate', async () => {
-        reader.fill['quorate@NEW'] = './quorate-*.tgz';
+        reader.fill['quorate-NEW.tgz'] = 'quorate-*.tgz';
         await reader.next();
         await reader.next(/nothing|no changes/i);
       }));

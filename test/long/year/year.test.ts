@@ -11,7 +11,7 @@ import { HAS_RIG } from '../../support/stock/rig.js';
 import { startWebhook, URL_SECRET } from '../../support/webhook.js';
 
 const NAME = 'vault.example.com';
-const VALIDITY_SECONDS = 420;
+const VALIDITY_SECONDS = 360;
 const PATIENT = { timeout: 600_000, interval: 2_000 };
 const SERVICE = `heal prod --watch --interval 3 --patience 0.5 --drill-every 0.002 --reboot --window 00:00-23:59
 --webhook-file url --heartbeat-file url`.split(/\s/);

@@ -98,7 +98,8 @@ test.each([
   expect(stdout).toContain(`\n  ${run} quorate deploy lab `);
   const workflow = read('packages/secrets/.github/workflows/quorate.yml');
   expect(workflow).toContain(ci);
-  expect(workflow).toContain(`\n          ${run} quorate review `);
+  const unattended = { npx: 'npm exec --offline --no --', yarn: 'yarn --silent' }[run] ?? run;
+  expect(workflow).toContain(`\n          ${unattended} quorate review `);
 });
 
 test('pnpm, which refuses install scripts that nobody has decided about, is told to run that of esbuild', async () => {

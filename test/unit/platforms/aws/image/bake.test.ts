@@ -230,7 +230,7 @@ describe('a bake from an AMI of the user’s own', () => {
     machine.answer = (script) => (script.includes('/etc/os-release') ? { stdout: 'ubuntu 24.04\n' } : {});
     await expect(own()).rejects.toMatchObject({
       code: 'QRT-BASE-IMAGE',
-      message: expect.stringContaining('expected the system debian 12, received ubuntu 24.04'),
+      message: expect.stringContaining('expected the system debian 12 or 13, received ubuntu 24.04'),
     });
     expect(ec2.alive()).toEqual([]);
   });
