@@ -5,10 +5,10 @@ import { type Environment, environmentOf, findProjectDir } from '../environment/
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
-import { readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/heal/notify.js';
-import { Routine } from '../operations/heal/routine.js';
 import { serviceOf, writeService } from '../operations/heal/service.js';
 import { hostingOf } from '../operations/reboot/reboot.js';
+import { readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/routine/notify.js';
+import { Routine } from '../operations/routine/routine.js';
 import { EXIT, environmentCommand, numberOf, runCommand, withExitCodes } from './exit.js';
 
 const MINUTE_MS = 60_000;

@@ -32,7 +32,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 3: 1c0b31ebbcaf848938d1ea08f39dccc988ca3bf6cb4dc4c368840d227292d561"`,
+    `"revision 4: 0bc73773076af353ffb282bf6fba58004625042314ba48a1c0d2f15d056794af"`,
   );
 });
 

@@ -52,7 +52,7 @@ describe.runIf(HAS_RIG)("the README's blocks, at the last commit", { timeout: 2_
     );
     const { files } = JSON.parse(
       await user.type(`npm publish --dry-run --offline --json ./${ARCHIVE} 2> /dev/null`, 'release'),
-    );
+    ).quorate;
     const top = new Set(files.map(({ path }: { path: string }) => path.split('/')[0]));
     expect([...top].sort().join(' ')).toBe(
       'CHANGELOG.md CONTRIBUTING.md LICENSE README.md SECURITY.md action.yml bin dist docs examples package.json',

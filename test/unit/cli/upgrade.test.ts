@@ -74,7 +74,7 @@ describe('the release that is chosen', () => {
 
 describe('the stack', () => {
   /** Runs `upgrade lab --to 2.7.2` in a project whose stacks `lab` and `prod` get these engines. */
-  async function upgrade(lab: string, prod: string, before = '', more: string[] = []) {
+  async function upgrade(lab: string, prod: string, before = '', more = ['--to', '2.7.2']) {
     const cwd = scratch();
     mkdirSync(join(cwd, 'node_modules'));
     symlinkSync(resolve('.'), join(cwd, 'node_modules/quorate'));
@@ -99,7 +99,7 @@ describe('the stack', () => {
       print,
       note: (text: string) => void noted.push(text),
     };
-    await upgradeCommand(io).parseAsync(['lab', '--to', '2.7.2', '--no-review', '--json', ...more], { from: 'user' });
+    await upgradeCommand(io).parseAsync(['lab', '--no-review', '--json', ...more], { from: 'user' });
     const { exitCode } = process;
     process.exitCode = undefined;
     const after = readFileSync(join(cwd, 'main.cjs'), 'utf8');
@@ -115,6 +115,12 @@ describe('the stack', () => {
       result: 'changed',
       place: 'main.cjs:4',
     });
+  });
+
+  test('is left alone by --workflow, which writes its own file', async () => {
+    const engine = "Engine.openbao('2.7.1')";
+    const { exitCode, source, after, outcome } = await upgrade(engine, engine, '', ['--workflow']);
+    expect([exitCode, after, outcome.file]).toEqual([0, source, '.github/workflows/upgrade-lab.yml']);
   });
 
   test('is left alone when --base has no system to update', async () => {

@@ -4,14 +4,14 @@ import { type Environment, notDeployed } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { commandForGap, hasCode, type Problem, problem, QuorateError, reasonOf } from '../../schema/index.js';
 import { encodeJson, readDocument } from '../../state/index.js';
+import { heal } from '../heal/heal.js';
+import { readLosses } from '../heal/losses.js';
+import { busyWith, type Replaced } from '../heal/replace.js';
 import { readStatus, type Status } from '../status/status.js';
 import { systemAdvice } from '../status/system-advice.js';
 import { type Duty, type DutyContext, dutiesOf, type RoutineRules } from './duties.js';
 import { openProblem, problemEvent, type Sighting, track } from './events.js';
-import { heal } from './heal.js';
-import { readLosses } from './losses.js';
 import { ping, post, type Webhook } from './notify.js';
-import { busyWith, type Replaced } from './replace.js';
 
 const KEY = 'cluster/routine';
 const DAY_MS = 86_400_000;

@@ -6,10 +6,10 @@ import { namesCertificateDue, renewNamesCertificate } from '../certificates/name
 import { renewCertificatesJob } from '../certificates/renew.js';
 import { restoreDrillJob } from '../drills/restore.js';
 import { lastDrill } from '../drills/restore-record.js';
+import { type HealingRules, isWithin } from '../heal/losses.js';
 import { readCluster, runOperation } from '../job/run.js';
 import { isResumable, readProgress } from '../reboot/progress.js';
 import { pendingReboots, RETURN_MINUTES, rebootJob } from '../reboot/reboot.js';
-import { type HealingRules, isWithin } from './losses.js';
 
 const HOUR_MS = 3_600_000;
 /** Nodes renew their own certificates before this, unless their CA forbids it. `status` warns at 21 days. */

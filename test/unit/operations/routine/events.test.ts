@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { track } from '../../../../src/operations/heal/events.js';
+import { track } from '../../../../src/operations/routine/events.js';
 
 /** The events of checks that are one millisecond apart. A check is the codes that it sees; with `?` it is incomplete. */
 function eventsOf(checks: readonly string[], graceMs: number): string[] {
