@@ -41,7 +41,9 @@ export function planCommand(io: CommandIO = processIO): Command {
         const differs = await stackDiffers(io.cwd, environment);
         const diff = `\`npx quorate diff ${name}\``;
         if (differs && !json)
-          io.print(`The stack was edited: ${diff} shows what that changes. This plan leaves the edits out.\n`);
+          io.print(
+            `The stack differs from the last deploy: ${diff} shows what that changes. This plan leaves that out.\n`,
+          );
         io.print(
           json
             ? JSON.stringify({ ...report, stack_differs: differs }, null, 2)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { Engine } from '../../../src/constructs/index.js';
+import { Engine, Platform } from '../../../src/constructs/index.js';
 import { fleetsOf } from '../../../src/review/fleet/index.js';
 import { reviewPlan } from '../../../src/review/index.js';
 import { CLOUD } from '../../../src/review/stack/cloud.js';
@@ -73,6 +73,21 @@ test('a cluster on Google Cloud is told when it gets its egress rule', () => {
   const current = synthesized(OUTBOUND.at(-1)?.[1] ?? {});
   const { 'google_compute_firewall.no_internet': _, ...released } = current;
   expect(judged('platform.egressRule', released, current)).toBe('CLIENTS-BREAK');
+});
+
+test('a newer base system, which comes from the lock file, needs no approval', () => {
+  const before = synthesized({ platform: Platform.local({ machines: 'nspawn' }) });
+  const after = JSON.parse(JSON.stringify(before).replace('"form":', '"updated":"2026-12-31","form":'));
+  expect(judged('security updates of the base system', before, after)).toBe('');
+});
+
+test.each([
+  ['Azure', -2, '"offer":"debian-13"'],
+  ['Google Cloud', -1, 'family/debian-13"'],
+])('image.debian chooses the stock image on %s', (_, at, image) => {
+  const props = OUTBOUND.at(at)?.[1] ?? {};
+  const has = (one: object) => JSON.stringify(synthesized(one)).includes(image);
+  expect([has(props), has({ ...props, image: { debian: 13 } })]).toEqual([false, true]);
 });
 
 test('these edits reach every row of the table', () => {

@@ -24,7 +24,9 @@ describe.runIf(HAS_RIG)('the stacks of init, with CDKTF and its fork', { timeout
     expect(await type('npx quorate status prod')).toMatch(/^prod: healthy, openbao 2.7.1/);
     expect(JSON.parse(await type('npx quorate plan prod --json')).stack_differs).toBe(false);
     expect(await type('npx quorate upgrade prod --to 2.7.2 --no-review')).toMatch(/^This changes only files/);
-    expect(await type('npx quorate plan prod')).toMatch(/^The stack was edited: `npx quorate diff prod`/);
+    expect(await type('npx quorate plan prod')).toMatch(
+      /^The stack differs from the last deploy: `npx quorate diff prod`/,
+    );
     await type(CDKTF_DEPLOY);
     expect(await type('npx quorate status prod')).toMatch(/^prod: healthy, openbao 2.7.2.*\n.*3 voters/);
   });
