@@ -102,11 +102,21 @@ test('the engine gets no more of a snapshot once the operator is gone', async ()
   await until('the engine is told', async () => ended !== undefined || { not: ended });
 });
 
+/** Vault can deadlock if autopilot runs while a restore begins. `long/killed-commands/silent-restore` is about that. */
+function withIdleAutopilot(template: string): string {
+  const changed = template.replace(/(autopilot_\w+_interval *= ).*/g, '$1"1h"');
+  expect(changed).not.toBe(template);
+  return changed;
+}
+
 describe.runIf(HAS_VAULT)('a real engine', () => {
   test('gets a snapshot from its agent, and one that its key does not open only by force', async () => {
     const [location, release] = [await bucket(), { name: 'vault', version: '1.21.4' } as const];
     const binary = await testEngine();
-    const [cluster, other] = await Promise.all([bootstrapped(binary, release), bootstrapped(binary, release)]);
+    const [cluster, other] = await Promise.all([
+      bootstrapped(binary, release, withIdleAutopilot),
+      bootstrapped(binary, release),
+    ]);
     try {
       const { root, machine: own } = cluster;
       const configuration = { ...copyingTo(location), engine: release, peers: [] };
