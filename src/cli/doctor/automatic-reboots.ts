@@ -19,7 +19,7 @@ export function automaticReboots(environment: string, times: ReadonlyMap<string,
     warn(
       'automatic reboots',
       `unattended-upgrades may reboot these servers at the same time: ${servers}`,
-      `Set Unattended-Upgrade::Automatic-Reboot to "false" in /etc/apt/apt.conf.d, and let \`quorate heal ${environment} --reboot\` do it. Or set Automatic-Reboot-Time at least ${APART_MINUTES} minutes apart.`,
+      `Set Unattended-Upgrade::Automatic-Reboot to "false" in /etc/apt/apt.conf.d, and let \`quorate heal ${environment} --watch --reboot --window 02:00-05:00\` do it. Or set Automatic-Reboot-Time at least ${APART_MINUTES} minutes apart.`,
     ),
   ];
 }
