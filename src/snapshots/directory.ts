@@ -17,6 +17,7 @@ import {
 } from '../protocol/index.js';
 import { receive } from './receive.js';
 import { isOrdinary } from './retention.js';
+import type { ArchiveInfo, EntryListener } from './verify/archive.js';
 import { missing, verifyStored } from './verify/stored.js';
 
 /** How long a snapshot is held: enough to restore a large store, with a person who hesitates in between. */
@@ -34,7 +35,7 @@ export class SnapshotDir {
    *
    * @throws QuorateError `QRT-SNAPSHOT-BROKEN` or `QRT-SNAPSHOT-BACKWARDS`; nothing is kept then.
    */
-  async keep(archive: Readable, origin: SnapshotOrigin): Promise<SnapshotManifest> {
+  async keep(archive: Readable, origin: SnapshotOrigin, seen?: EntryListener): Promise<SnapshotManifest> {
     await this.#prepare();
     // Read before the archive comes: a snapshot that somebody else takes meanwhile may end at a higher index than this
     // one.
@@ -46,7 +47,7 @@ export class SnapshotDir {
       .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
     const draft = isOrdinary(origin) ? this.draft() : this.escrowDraft;
     try {
-      const { index, term, shares, size, sha256, unreadable } = await receive(archive, draft);
+      const { index, term, shares, size, sha256, unreadable } = await receive(archive, draft, seen);
       await assertWritten(draft, sha256);
       // The copy of the cluster that an escrow snapshot is taken from counts its log entries by itself.
       if (isOrdinary(origin)) assertForward(newest, index);
@@ -128,8 +129,7 @@ export class SnapshotDir {
     await this.#prepare();
     const draft = this.draft();
     try {
-      await receive(archive, draft);
-      await this.#publish(draft, manifest, { replica: true });
+      await this.#publish(draft, manifest, { replica: true }, await receive(archive, draft));
     } finally {
       await rm(draft, { force: true });
     }
@@ -144,8 +144,13 @@ export class SnapshotDir {
     await this.#publish(draft, manifest, { replica: true }).finally(() => rm(draft, { force: true }));
   }
 
-  async #publish(draft: string, manifest: SnapshotManifest, { hold = false, replica = false }): Promise<void> {
-    await verifyStored(draft, manifest);
+  async #publish(
+    draft: string,
+    manifest: SnapshotManifest,
+    { hold = false, replica = false },
+    received?: ArchiveInfo,
+  ): Promise<void> {
+    await verifyStored(draft, manifest, received);
     await rename(draft, this.archiveOf(manifest.id));
     if (hold) await this.hold(manifest);
     if (replica) await writeFileAtomically(this.replicaMarkOf(manifest.id), '');

@@ -11,4 +11,4 @@ export { type ArchiveInfo, readArchive, verifyArchive } from './verify/archive.j
 export { assertFits } from './verify/compatibility.js';
 export { decrypted, opensKeyring, type SealedKeys, sealedValue } from './verify/sealed-keys.js';
 export { DAMAGE_CODES } from './verify/stored.js';
-export type { StoredEngine } from './verify/versioned-secrets.js';
+export { type StoredEngine, VersionedSecrets } from './verify/versioned-secrets.js';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { PassThrough, type Readable } from 'node:stream';
-import { type ArchiveInfo, verifyArchive } from './verify/archive.js';
+import { type ArchiveInfo, type EntryListener, inBatches, verifyArchive } from './verify/archive.js';
 
 /**
  * How much is written between two syncs. A single sync at the end would hold up the engine, whose log is often on this
@@ -24,16 +24,16 @@ export interface Received extends ArchiveInfo {
  *
  * @throws QuorateError `QRT-SNAPSHOT-BROKEN`, as soon as an error is found
  */
-export async function receive(archive: Readable, path: string): Promise<Received> {
+export async function receive(archive: Readable, path: string, seen?: EntryListener): Promise<Received> {
   const file = await open(path, 'wx', 0o600);
   const hash = createHash('sha256');
   const copy = new PassThrough();
-  const verified = verifyArchive(copy);
+  const verified = verifyArchive(copy, seen);
   const ended = verified.then(nothing, nothing);
   let size = 0;
   let unsynced = 0;
   try {
-    for await (const chunk of archive as AsyncIterable<Buffer>) {
+    for await (const chunk of inBatches(archive)) {
       hash.update(chunk);
       await file.writeFile(chunk);
       size += chunk.length;

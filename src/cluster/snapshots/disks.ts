@@ -67,10 +67,18 @@ export class Transfers {
   /** Gives the snapshot to each of these disks, which verifies it. @returns the errors of those that did not get it */
   async copy(manifest: SnapshotManifest, targets: readonly SnapshotDisk[]): Promise<readonly unknown[]> {
     const errors: unknown[] = [];
-    for (const target of targets.filter(({ replicates, snapshots }) => replicates && !snapshots.has(manifest.id))) {
-      await this.#copyTo(manifest, target).catch((error: unknown) => errors.push(error));
-      this.signal?.throwIfAborted();
-    }
+    const copyTo = async (group: readonly SnapshotDisk[]) => {
+      for (const target of group) {
+        if (!this.signal?.aborted) await this.#copyTo(manifest, target).catch((error: unknown) => errors.push(error));
+      }
+    };
+    const left = targets.filter(({ replicates, snapshots }) => replicates && !snapshots.has(manifest.id));
+    const hasSource = () => holdersAmong(this.disks, manifest.id).some(({ replicates }) => replicates);
+    while (left.length > 0 && !hasSource()) await copyTo(left.splice(0, 1));
+    // Nodes on one server must not count on the same free space.
+    const hosts = new Set(left.map(({ machine }) => machine.host));
+    await Promise.all([...hosts].map((host) => copyTo(left.filter(({ machine }) => machine.host === host))));
+    this.signal?.throwIfAborted();
     return errors;
   }
 

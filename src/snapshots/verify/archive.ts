@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
@@ -30,7 +31,7 @@ export interface ArchiveInfo {
 }
 
 /** Receives a storage entry's key, its size, and its first 64 KiB as encoded: the key, then the encrypted value. */
-type EntryListener = (key: string, bytes: number, head: Buffer) => void;
+export type EntryListener = (key: string, bytes: number, head: Buffer) => void;
 
 /** Files of a complete archive. The last one is written last, so that it is missing when the archive was cut off. */
 const MEMBERS = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'];
@@ -38,14 +39,33 @@ const MEMBERS = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'];
 const SUMMED = ['meta.json', 'state.bin'];
 const LARGEST_TEXT_BYTES = 1024 * 1024;
 
+export const BATCH_BYTES = 512 * 1024;
+const BATCH_MS = 2;
+
+/** Joins the pieces of a stream. The engine sends 2 kB at a time, and each write or inflation waits for another thread. */
+export async function* inBatches(source: Readable): AsyncGenerator<Buffer> {
+  const buffer = new PassThrough({ readableHighWaterMark: BATCH_BYTES });
+  // An error of the source destroys the buffer, and is thrown below.
+  pipeline(source, buffer).catch(() => undefined);
+  for await (const batch of buffer as AsyncIterable<Buffer>) {
+    yield batch;
+    if (buffer.readableLength < BATCH_BYTES / 2 && !buffer.writableEnded) await delay(BATCH_MS);
+  }
+}
+
 /**
  * Reads a snapshot archive to its end and compares every file in it with `SHA256SUMS`. It streams, so that memory does
  * not grow with the data.
  *
  * @throws QuorateError `QRT-SNAPSHOT-BROKEN` with what is wrong.
  */
-export async function verifyArchive(source: Readable): Promise<ArchiveInfo> {
-  return (await readArchive([source, createGunzip()], () => undefined)).info;
+export async function verifyArchive(source: Readable, seen: EntryListener = () => undefined): Promise<ArchiveInfo> {
+  const batches = Readable.from(inBatches(source), { objectMode: false });
+  try {
+    return (await readArchive([batches, createGunzip({ chunkSize: BATCH_BYTES })], seen)).info;
+  } finally {
+    source.destroy();
+  }
 }
 
 /**

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { sha256Of } from '../../lib/checksum.js';
 import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
-import { verifyArchive } from './archive.js';
+import { type ArchiveInfo, BATCH_BYTES, verifyArchive } from './archive.js';
 
 const FIX = 'Use another snapshot: `quorate snapshot list` shows them. Nothing on the cluster was changed.';
 
@@ -19,9 +19,14 @@ export const DAMAGE_CODES = [
  * Checks that the archive is exactly the one that its manifest describes. The checksums inside an archive do not cover
  * all of it; the one in the manifest does.
  *
+ * @param received what verifying it has found while it arrived
  * @throws QuorateError with one of {@link DAMAGE_CODES}
  */
-export async function verifyStored(file: string, { id, size, sha256, index }: SnapshotManifest): Promise<void> {
+export async function verifyStored(
+  file: string,
+  { id, size, sha256, index }: SnapshotManifest,
+  received?: ArchiveInfo,
+): Promise<void> {
   const found = (await stat(file).catch(() => undefined))?.size;
   if (found === undefined) throw missing(id);
   if (found === 0) throw new QuorateError('QRT-SNAPSHOT-EMPTY', `the archive of snapshot ${id} is empty`, FIX);
@@ -40,7 +45,7 @@ export async function verifyStored(file: string, { id, size, sha256, index }: Sn
       FIX,
     );
   }
-  const info = await verifyArchive(createReadStream(file));
+  const info = received ?? (await verifyArchive(createReadStream(file, { highWaterMark: BATCH_BYTES })));
   if (info.index === index) return;
   throw new QuorateError(
     'QRT-SNAPSHOT-ALTERED',

@@ -31,6 +31,11 @@ export class VersionedSecrets {
     known.has.add(what);
   }
 
+  /** Whether this mount has stored both. It never makes them again, so all its later writes are safe too. */
+  isSafe(mount: string): boolean {
+    return Object.values(NAMED_BY).every((maker) => this.engines.get(mount)?.has.has(maker));
+  }
+
   get unreadable(): readonly StoredEngine[] {
     return [...this.engines.values()].flatMap(({ engine, has }) =>
       Object.entries(NAMED_BY).some(([entries, maker]) => has.has(entries) && !has.has(maker)) ? [engine] : [],
