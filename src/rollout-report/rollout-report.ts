@@ -136,6 +136,15 @@ export interface CanaryRecord {
   readonly problem: string | null;
 }
 
+/**
+ * Milliseconds by which another client that writes every 50 ms may see a longer gap: the canary's own pause, one of theirs
+ * before and after the outage, and the time that a write usually takes.
+ */
+function marginOf(samples: readonly Sample[]): number {
+  const durations = samples.flatMap(({ ok, ms }) => (ok ? [ms] : [])).sort((a, b) => a - b);
+  return 3 * 50 + (durations[durations.length >> 1] ?? 0);
+}
+
 /** The figures of a canary's samples. */
 export function reportCanary({ policy, connection, samples, problem }: CanaryRecord): ReportedCanary {
   const gap = gapOf(samples);
@@ -151,7 +160,7 @@ export function reportCanary({ policy, connection, samples, problem }: CanaryRec
     failed: gap?.failed ?? 0,
     lost: proven('lost'),
     unproven: acknowledged - proven('lost') - proven('kept'),
-    gap: gap && { ms: gap.gapMs, from: gap.from, to: gap.to },
+    gap: gap && { ms: gap.gapMs + marginOf(samples), from: gap.from, to: gap.to },
     samples: [...samples],
   };
 }

@@ -52,7 +52,7 @@ export const reportedCanary = z.object({
   lost: z.number().int(),
   /** Acknowledged writes without a clear answer whether they were kept. */
   unproven: z.number().int(),
-  /** Longest time without an acknowledged write less the pause between two writes; null without any sample. */
+  /** Longest time without an acknowledged write, rounded up for a client that writes every 50 ms; null without any sample. */
   gap: z.object({ ms: z.number(), from: z.number(), to: z.number() }).nullable(),
   samples: z.array(sample),
 });

@@ -75,6 +75,8 @@ export class WriteMeasurement {
       probe: { ...probe, write },
       spacingMs: () => (this.#intervalMs === CLOSE_MS ? 0 : throttle.pause(0)),
       intervalMs: this.#intervalMs,
+      // Logins that pile up at the next leader would lengthen the gap for everybody.
+      crowdedAt: 1,
       signal: this.signal,
     });
     canary.start();

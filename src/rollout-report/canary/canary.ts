@@ -46,6 +46,8 @@ export interface CanaryOptions<T> {
   readonly intervalMs?: number;
   /** Milliseconds until the next write, if more than the interval; asked at each write. It is no part of a gap. @default 0 */
   readonly spacingMs?: () => number;
+  /** With this many writes waiting, the next starts only after 250 ms. @default 15 */
+  readonly crowdedAt?: number;
   /** Stops the canary at once and aborts requests that are in progress. @default nothing does */
   readonly signal?: AbortSignal;
 }
@@ -123,7 +125,8 @@ export class Canary<T> {
     if (this.#signal.aborted) clearInterval(this.#timer);
     if (this.#signal.aborted || this.#underWay.size >= MOST_AT_ONCE) return;
     if (--this.#ticksLeft > 0) return;
-    if (this.#underWay.size >= CROWDED && performance.now() - this.#startedAt < CROWDED_MS) return;
+    if (this.#underWay.size >= (this.options.crowdedAt ?? CROWDED) && performance.now() - this.#startedAt < CROWDED_MS)
+      return;
     this.#startedAt = performance.now();
     this.#ticksLeft = Math.max(1, Math.round((this.options.spacingMs?.() ?? 0) / this.#intervalMs));
     const number = this.#next++;

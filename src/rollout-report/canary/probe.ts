@@ -31,7 +31,7 @@ interface Receipt {
 export function loginProbe(mount: string, role: string): Probe<Receipt> {
   return {
     proveAfterMs: PROVE_AFTER_MS,
-    write: async (client, _number, call) => receiptOf(await client.cert(mount).login(role, call)),
+    write: async (client, _number, call) => receiptOf(Date.now(), await client.cert(mount).login(role, call)),
     prove: async (client, _number, receipt, call) => {
       const askedBefore = receipt.asked;
       receipt.asked = true;
@@ -46,8 +46,9 @@ export function loginProbe(mount: string, role: string): Probe<Receipt> {
   };
 }
 
-function receiptOf({ client_token, lease_duration }: TokenGrant): Receipt {
-  return { token: client_token, expires: Date.now() + lease_duration * 1000, asked: false };
+/** The token's life begins before a slow answer arrives, and the engine counts it in whole seconds. */
+function receiptOf(sentAt: number, { client_token, lease_duration }: TokenGrant): Receipt {
+  return { token: client_token, expires: sentAt + (lease_duration - 1) * 1000, asked: false };
 }
 
 /**

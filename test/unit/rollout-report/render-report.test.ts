@@ -14,7 +14,7 @@ test('the page follows the colours that the reader prefers', () => {
 
 test('the page contains the summary and marks the gap', () => {
   expect(page()).toContain(summaryLine(rolloutReport(upgrade())));
-  expect(page()).toContain('write gap 0.55 s</text>');
+  expect(page()).toContain('write gap 0.70 s</text>');
 });
 
 test('the page draws every node, step and failed write', () => {

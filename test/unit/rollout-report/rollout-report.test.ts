@@ -9,7 +9,7 @@ describe('the summary', () => {
 
   test('of an upgrade names versions, machines, gap, losses and the lowest tolerance', () => {
     expect(line()).toBe(
-      'upgraded vault 1.19.0 → 1.21.1: 3 machines replaced, write gap 0.55 s, 0 acknowledged writes lost, lowest tolerance 1',
+      'upgraded vault 1.19.0 → 1.21.1: 3 machines replaced, write gap 0.70 s, 0 acknowledged writes lost, lowest tolerance 1',
     );
   });
 

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CanaryOptions } from '../../../../src/rollout-report/canary/canary.js';
 import { POLICIES } from '../../../../src/rollout-report/canary/canary.js';
@@ -29,6 +30,13 @@ describe('a canary that logs in', () => {
     expect(samples.every(({ ok, proof }) => ok && proof === 'kept')).toBe(true);
     expect(new Set(engine.asked)).toEqual(new Set(['POST auth/quorate/login', 'PUT auth/token/revoke-self']));
     expect(engine.tokens.size).toBe(0);
+  });
+
+  test("counts a token's life from the request, because a slow answer has used some of it up", async () => {
+    const login = () => delay(1_100, { client_token: 'expired', lease_duration: 2 });
+    const receipt = await probe.write({ cert: () => ({ login }) } as never, 1, {});
+    const client = engine.connect(engine.server.address);
+    expect(await probe.prove(client, 1, receipt, {}).finally(() => client.close())).toBeUndefined();
   });
 
   test('reports a token as lost when the cluster no longer knows it', async () => {
