@@ -42,6 +42,8 @@ export interface ClusterPlatform {
    * Null when snapshots go the same way as every other request, or the stack has no storage.
    */
   snapshotStorage(clusterId: string): Promise<SnapshotCopies | null>;
+  /** For two minutes, leads the clients that are redirected to this node address to the machine, which has its IP address. */
+  takeRedirects?(id: string, from: string): Promise<void>;
   /** Stops and wipes a machine that is in no Terraform state. */
   sweep(id: string): Promise<void>;
 }

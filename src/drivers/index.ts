@@ -8,8 +8,10 @@ export {
   takenAddressFix,
 } from './balancer/index.js';
 export type { MachineDriver } from './driver.js';
+export { EarlyUpload } from './hosted/early-upload.js';
 export { firewallCommands, firewallFix, rejectedRedirect, unmatchedUfwRules } from './hosted/firewall.js';
 export { assertNotServed, type ForeignEngine, foreignEngines } from './hosted/foreign-engines.js';
+export { isPublished, transferImage } from './hosted/image-transfer.js';
 export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { blockedSources } from './hosted/reachability.js';
@@ -17,6 +19,7 @@ export { assertHostReady, hostProblems } from './hosted/requirements.js';
 export { ServerSystem } from './hosted/server-system.js';
 export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell } from './hosted/shell.js';
+export type { ImageFile } from './hosted/staging.js';
 export { swapRisks } from './hosted/swap.js';
 export { LocalDriver } from './local-driver.js';
 export { machineLogs } from './machine-logs.js';

@@ -29,6 +29,7 @@ export function clusterPlatform(environment: Environment, slowness?: number): Cl
       const storage = (await readSpec(environment.store))?.snapshots?.storage ?? null;
       return storage && copiesOf(environment, storage, clusterId);
     },
+    takeRedirects: async (id, from) => (await environment.platformClient()).hosting?.takeRedirects(id, from),
     sweep: async (id) => {
       await drain(environment, id);
       await (await environment.platformClient()).sweep(id);

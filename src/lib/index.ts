@@ -30,6 +30,7 @@ export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
 export { askPassword, hasTerminal, isSet, readHidden } from './secret-prompt.js';
 export { Serializer, serialized } from './serialize.js';
+export { shared } from './shared.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';

@@ -3,6 +3,7 @@ import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
 import type { MachineRecord, ServerSystem } from '../drivers/index.js';
+import type { ProgramFile } from '../image/index.js';
 import type { ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
 
@@ -106,6 +107,8 @@ export interface Hosting {
    * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`; also those of the login
    */
   assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
+  /** Notes that a deploy plans a node on this host's own address, and starts to upload its programs. Never fails. */
+  uploadEarly(host: Host, programs: () => Promise<readonly ProgramFile[]>): void;
   /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */
   create(request: HostedRequest): Promise<string>;
   /** Starts a machine that is off or waits, and waits for its agent. */
@@ -118,6 +121,8 @@ export interface Hosting {
   lacksMembers(id: string): Promise<boolean>;
   /** Works on the operating system of the machine's server. @throws QuorateError of the login */
   onServer<T>(id: string, work: (system: ServerSystem) => Promise<T>, signal: AbortSignal): Promise<T>;
+  /** For two minutes, leads the clients that are redirected to this node address to the machine, which has its IP address. */
+  takeRedirects(id: string, from: string): Promise<void>;
   /** Records another login to the machine's server. */
   logIn(id: string, host: Host): Promise<void>;
   /** Deletes all that its server has of a machine. The caller has to know that this is safe. */

@@ -40,14 +40,29 @@ const enrolledMachine = z.object({
 });
 export type EnrolledMachine = z.infer<typeof enrolledMachine>;
 
+const RECENT_MS = 1_000;
+/** Counts this process's changes of any registry. */
+let changes = 0;
+
 /** Enrolled machines, in the environment's store: operators on all computers expect the same host keys. */
 export class MachineRegistry {
+  #recent = { machines: [] as readonly EnrolledMachine[], until: 0, changes };
+
   constructor(private readonly store: EnvironmentStore) {}
 
   async all(): Promise<readonly EnrolledMachine[]> {
+    const began = { until: performance.now() + RECENT_MS, changes };
     const keys = await this.store.list(DIR);
     const values = await Promise.all(keys.map(async (key) => ({ key, value: await this.store.get(key) })));
-    return values.flatMap(({ key, value }) => (value ? [decodeJson(enrolledMachine, value.body, key)] : []));
+    const machines = values.flatMap(({ key, value }) => (value ? [decodeJson(enrolledMachine, value.body, key)] : []));
+    this.#recent = { machines, ...began };
+    return machines;
+  }
+
+  /** Looks in what {@link all} has read in the last second, for the many requests that follow a listing. */
+  recent(matches: (machine: EnrolledMachine) => boolean): EnrolledMachine | undefined {
+    const isFresh = this.#recent.changes === changes && performance.now() < this.#recent.until;
+    return isFresh ? this.#recent.machines.find(matches) : undefined;
   }
 
   async get(id: string): Promise<EnrolledMachine | undefined> {
@@ -70,7 +85,7 @@ export class MachineRegistry {
     // Terraform works on several machines at once, and each may change the record of another.
     await serialized(`record of ${id}`, async () => {
       const known = await this.get(id);
-      if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change }));
+      if (known) await this.store.put(keyOf(id), encodeJson({ ...known, ...change })).finally(() => changes++);
     });
   }
 }

@@ -5,6 +5,7 @@ import { type Environment, endRefusal, environmentPaths, noteRefusal, openEnviro
 import type { PlanObservation } from '../operations/deploy/plan-observation.js';
 import { useLocalHost } from '../operations/deploy/unchangeable.js';
 import { environmentName } from '../schema/index.js';
+import type { ConfigOf, quorateHostedMachine } from '../schema/resources/index.js';
 import { type Identity, readIdentity } from '../state/index.js';
 import { type Guarded, resourceDefiner } from './framework/index.js';
 import { assertNotPaused } from './pause.js';
@@ -23,6 +24,8 @@ class Run {
   readonly created = new Set<string>();
   /** What the refresh has seen of each environment's cluster. */
   readonly observations = new Map<string, PlanObservation>();
+  /** Those that the plan creates. */
+  readonly hostedMachines: ConfigOf<(typeof quorateHostedMachine)['attributes']>[] = [];
   /** The environment's ID in the state. */
   mark: string | undefined;
   hasRefreshed = false;

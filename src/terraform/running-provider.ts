@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import { mirroredScript } from '../distribution/index.js';
+import { mirroredScript, providerMayApply } from '../distribution/index.js';
 import { passwordAccess } from '../lib/index.js';
 import { type HandOver, SERVES_PROCESS } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
@@ -47,13 +47,12 @@ export class RunningProvider {
   }
 
   /**
-   * The same for the apply of its plan, which has to {@link handOver} then. None if its files are gone, where processes
-   * cannot be followed, and with Terraform's log, which shows what a provider of its own prints.
+   * The same for the apply of its plan, which has to {@link handOver} then. None if its files are gone.
    */
   async variablesToApply(): Promise<Readonly<Record<string, string>>> {
     const { child, script = '' } = this.#running ?? {};
     const serves = child?.exitCode === null && child.signalCode === null && existsSync(script);
-    return serves && process.platform === 'linux' && !process.env['TF_LOG'] ? await this.#reattach() : {};
+    return serves && providerMayApply() ? await this.#reattach() : {};
   }
 
   /** From now on the provider ends with this process, and outlives the command: a closed terminal loses no state. */

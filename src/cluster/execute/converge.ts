@@ -22,6 +22,7 @@ import { membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
 import { type Convergence, isLeaderless } from '../steps/context.js';
 import { runStep } from '../steps/run-step.js';
+import { SecretsCheck } from '../steps/unsaved-secrets.js';
 import { GateFinding } from '../steps/verify-write.js';
 import { HookRun } from './hook-run.js';
 import { PluginCheck } from './plugin-check.js';
@@ -52,6 +53,7 @@ type Running = Convergence & {
   readonly hook: HookRun;
   readonly plugins: PluginCheck;
   readonly repetition: Repetition;
+  readonly secrets: SecretsCheck;
   readonly settings: SettingsCheck;
 };
 
@@ -68,7 +70,14 @@ export async function converge(convergence: Convergence): Promise<Observation> {
     const { access, spec, isRepair } = convergence;
     const plugins = new PluginCheck(access, spec.image_plugins);
     const settings = new SettingsCheck(access, spec, 'configure', isRepair ? 'own' : 'all');
-    return await untilConverged({ ...convergence, hook, plugins, settings, repetition: new Repetition() });
+    return await untilConverged({
+      ...convergence,
+      hook,
+      plugins,
+      settings,
+      secrets: new SecretsCheck(),
+      repetition: new Repetition(),
+    });
   } finally {
     hook.stop();
   }
@@ -149,7 +158,9 @@ async function observeAgain(
   { access, spec, hook, plugins, settings }: Running,
   opState: OperationState,
 ): Promise<Observation> {
-  const observation = await observe(access, spec, opState, hook.state);
+  // Without a load balancer no stage reads the targets, for which every node would be probed.
+  const platform = spec.balancer_address === null ? { ...access.platform, targets: async () => null } : access.platform;
+  const observation = await observe({ ...access, platform }, spec, opState, hook.state);
   assertMayAsk(observation);
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
   const missingPlugins = await plugins.missing(observation, wanted);

@@ -1,8 +1,9 @@
 // Takes leadership from a node, and ends engines that hang with it (decision 056).
 import { type EngineClient, EngineError, EngineUnreachable, HANDOVER_MS, ResponsiveTime } from '../../engine/index.js';
+import { waitUntil } from '../../lib/index.js';
 import { nodeAt, reasonOf, slownessOf } from '../../schema/index.js';
 import { quorumOf } from '../model/index.js';
-import { addressOf, type StepContext } from './context.js';
+import { activeAddress, addressOf, type StepContext } from './context.js';
 import { awaitOpenRequests } from './open-requests.js';
 
 /** The engine itself cancels its open requests after 90 s. */
@@ -12,6 +13,11 @@ const INTERRUPTED_MS = 10_000;
 /** A log that still grows may mean a slow disk. Background jobs write too, so it only multiplies the limit. */
 const WHILE_WRITING = 4;
 const STANDBY_MS = 1_000;
+/**
+ * Time after a step-down in which the next leader usually sets itself up. A standby that is asked for the leader then
+ * connects too early, and forwards nothing until it tries again, a second later.
+ */
+const SETUP_MS = { from: 200, to: 1_500 };
 /** How long an engine that is too slow for its agent's health checks gets for one answer. */
 const LAST_ANSWER_MS = 15_000;
 /** What a new leader logs for each mount that it loads. Vault answers no health check meanwhile. */
@@ -29,10 +35,11 @@ interface StepDown {
  * Makes this node step down if it still is the leader, so that a repeated step never moves leadership twice. If it is
  * blocked then, its engine is killed and started again.
  *
+ * @param redirectsTo a node on its server that takes its redirected clients
  * @returns null if it was not the leader
  * @throws QuorateError `QRT-LEADER-BUSY`, before anything is changed
  */
-export async function stepDown(context: StepContext, id: string): Promise<StepDown | null> {
+export async function stepDown(context: StepContext, id: string, redirectsTo?: string): Promise<StepDown | null> {
   const { platform, logins } = context.access;
   const machine = (await platform.machines()).find((candidate) => candidate.id === id);
   if (!machine) return null;
@@ -41,6 +48,7 @@ export async function stepDown(context: StepContext, id: string): Promise<StepDo
   if (!(await leads())) return null;
   const login = () => logins.as('operator', machine.address);
   await awaitOpenRequests(context, id, await login());
+  if (redirectsTo !== undefined) await platform.takeRedirects?.(redirectsTo, machine.address);
   // That may have taken minutes, and a standby would forward the request to the next leader.
   if (!(await leads())) return null;
   const engine = await login();
@@ -55,6 +63,12 @@ export async function stepDown(context: StepContext, id: string): Promise<StepDo
   // The cluster needs only the end of the engine. The next observation shows whether it is back.
   await (await platform.agent(id)).restart({ kill: true }).catch((error: unknown) => context.progress(reasonOf(error)));
   return { askedAt, restarted: true };
+}
+
+/** Waits until a node is active, or its setup should have ended. Unlike an observation, this asks nobody for the leader. */
+export async function awaitSetup(context: StepContext): Promise<void> {
+  const within = { deadlineMs: SETUP_MS.to, intervalMs: 200, signal: context.signal };
+  await waitUntil(() => activeAddress(context).catch(() => undefined), within);
 }
 
 /** Watches a leader that was asked to step down. True if it is blocked, and the others can elect one without it. */
@@ -73,7 +87,8 @@ async function isBlocked(context: StepContext, engine: EngineClient, others: rea
   let progress = { index: 0, ms: 0 };
   try {
     while (performance.now() - began < (context.signal.aborted ? INTERRUPTED_MS : WATCH_MS)) {
-      const polled = time.during(askStandbys(context, others));
+      const since = performance.now() - began;
+      const polled = time.during(askStandbys(context, since > SETUP_MS.from && since < SETUP_MS.to ? [] : others));
       const state = await Promise.race([answer, polled]);
       if (state === 'over' || (state === 'leads' && time.ms >= limitMs)) return false;
       const standbys = await polled;

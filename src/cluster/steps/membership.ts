@@ -1,4 +1,5 @@
 import { type EngineClient, EngineError } from '../../engine/index.js';
+import { serialized } from '../../lib/index.js';
 import { shutOut } from '../peer-seal/give.js';
 import { activeEngine, type StepContext } from './context.js';
 
@@ -12,8 +13,12 @@ export async function remove(
   await shutOut(context, id, isReplacedInPlace);
 }
 
+/** One request at a time, or OpenBao loses one. They follow each other closely, so that one autopilot round acts on all. */
 export async function promote(context: StepContext, id: string): Promise<void> {
-  await (await activeEngine(context)).raft.promote(id).catch(ifAlready(context, id, true));
+  const { raft } = await activeEngine(context);
+  await serialized(`non-voters of ${context.spec.environment}`, () => raft.promote(id)).catch(
+    ifAlready(context, id, true),
+  );
 }
 
 export async function demote(context: StepContext, id: string): Promise<void> {

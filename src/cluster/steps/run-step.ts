@@ -15,12 +15,11 @@ import { configure, renewSealToken } from './configure.js';
 import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
 import { confirmKeys, initialize } from './initialize.js';
 import { correctSettings } from './keep-settings.js';
-import { restartIfHung, stepDown } from './leadership.js';
+import { awaitSetup, restartIfHung, stepDown } from './leadership.js';
 import { demote, promote, remove } from './membership.js';
 import { awaitOpenRequests } from './open-requests.js';
 import { secure } from './secure.js';
-import { snapshot } from './snapshot.js';
-import { assertSavedIn, assertSecretsSaved, leads } from './unsaved-secrets.js';
+import { assertSecretsSaved, leads, type SecretsCheck } from './unsaved-secrets.js';
 import { unseal } from './unseal.js';
 import { prove } from './verify-write.js';
 
@@ -74,22 +73,22 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
     case 'promote':
       return await promote(context, step.node);
     case 'demote':
+      await prepareStepDown(context, step.beforeStepDownOf);
       return await demote(context, step.node);
     case 'step-down':
-      await assertSecretsSaved(context);
-      await warnOfNamespaces(context);
-      await nameSuccessors(context, step.node);
-      return void (await stepDown(context, step.node));
+      return await moveLeadership(context, step);
     case 'remove':
+      await prepareStepDown(context, step.beforeStepDownOf);
       if (step.isLeader) await awaitOpenRequests(context, step.node, await activeEngine(context));
       return await remove(context, step.node, step);
     case 'sweep':
       return await platform.sweep(step.node);
     case 'snapshot':
-      return await assertSavedIn(context, await snapshot(context, 'upgrade', `before ${step.rollout}`));
+      return await context.secrets.snapshot(context, `before ${step.rollout}`);
     case 'try-version':
       return await tryVersion(context, step.from);
     case 'restore':
+      context.secrets.forget();
       return await restore(context, step.snapshot);
     case 'hook':
       return startHook(context, step.rollout);
@@ -107,6 +106,22 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       await context.access.sealed.apply({ event: 'migrated', seal: step.seal });
       return;
   }
+}
+
+async function moveLeadership(
+  context: HookContext,
+  step: Extract<Step, { readonly type: 'step-down' }>,
+): Promise<void> {
+  await context.secrets.assertSaved(context);
+  await Promise.all([warnOfNamespaces(context), nameSuccessors(context, step.node)]);
+  if (await stepDown(context, step.node, step.redirectsTo)) await awaitSetup(context);
+}
+
+/** Runs the checks that can take minutes, or refuse, while the cluster still tolerates the loss of a server. */
+async function prepareStepDown(context: HookContext, leader: string | undefined): Promise<void> {
+  if (leader === undefined) return;
+  await awaitOpenRequests(context, leader, await activeEngine(context));
+  await context.secrets.prepare(context);
 }
 
 async function warnOfNamespaces(context: StepContext): Promise<void> {
@@ -156,7 +171,7 @@ function seconds<N extends string>(name: N, value: number | undefined): Partial<
 }
 
 /** The context of steps in a convergence: nothing else runs a hook. */
-type HookContext = Convergence & { readonly hook: HookRun };
+type HookContext = Convergence & { readonly hook: HookRun; readonly secrets: SecretsCheck };
 
 /** Starts the user's hook; the operation continues looking after the cluster until it ends. */
 function startHook({ access, spec, hook, progress }: HookContext, rollout: string): void {

@@ -16,13 +16,17 @@ export const SNAPSHOT_MS = 30 * 60_000;
 const ATTEMPTS = 3;
 const PAUSE_MS = 1_000;
 
+/** Gets the storage keys, unless the snapshot arrives through object storage. */
+type KeyListener = (key: string) => void;
+
 /** Takes a {@link localSnapshot}, and stores it on the nodes too. */
 export async function snapshot(
   context: StepContext,
   kind: TakeRequest['kind'],
   reason: string,
+  seen?: KeyListener,
 ): Promise<SnapshotManifest> {
-  const manifest = await localSnapshot(context, kind, reason);
+  const manifest = await localSnapshot(context, kind, reason, seen);
   await shareSnapshot(context, manifest);
   return manifest;
 }
@@ -32,8 +36,9 @@ export async function localSnapshot(
   context: StepContext,
   kind: TakeRequest['kind'],
   reason: string,
+  seen?: KeyListener,
 ): Promise<SnapshotManifest> {
-  return await untilIntact(context, () => take(context, kind, reason));
+  return await untilIntact(context, () => take(context, kind, reason, seen));
 }
 
 /** Takes a snapshot again, three times at most, if the engine cuts its archive short. */
@@ -53,7 +58,12 @@ export async function untilIntact(
   }
 }
 
-async function take(context: StepContext, kind: TakeRequest['kind'], reason: string): Promise<SnapshotManifest> {
+async function take(
+  context: StepContext,
+  kind: TakeRequest['kind'],
+  reason: string,
+  seen?: KeyListener,
+): Promise<SnapshotManifest> {
   const { access, spec, signal } = context;
   const address = await activeAddress(context);
   const engine = await access.logins.as('operator', address);
@@ -69,10 +79,14 @@ async function take(context: StepContext, kind: TakeRequest['kind'], reason: str
   // While a cluster moves to another engine, the leader may still run the former one.
   const leading = await releaseAt(access.platform, address);
   const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal });
-  return await access.snapshots.keep(archive, {
-    cluster_id,
-    engine: { name: leading?.name ?? spec.engine.name, version },
-    seal: sealKeyOf(sealInUse(runtimeConfigurationOf(spec), type), cluster_id),
-    ...why,
-  });
+  return await access.snapshots.keep(
+    archive,
+    {
+      cluster_id,
+      engine: { name: leading?.name ?? spec.engine.name, version },
+      seal: sealKeyOf(sealInUse(runtimeConfigurationOf(spec), type), cluster_id),
+      ...why,
+    },
+    seen,
+  );
 }

@@ -1,8 +1,8 @@
 import { type EngineClient, engineCapabilities } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { type StoredEngine, verifyArchive } from '../../snapshots/index.js';
-import { activeAddress, releaseAt, type StepContext } from './context.js';
-import { SNAPSHOT_MS } from './snapshot.js';
+import { type StoredEngine, VersionedSecrets, verifyArchive } from '../../snapshots/index.js';
+import { activeAddress, activeEngine, releaseAt, type StepContext } from './context.js';
+import { SNAPSHOT_MS, snapshot } from './snapshot.js';
 
 type Context = Pick<StepContext, 'access' | 'spec' | 'signal' | 'progress'>;
 
@@ -27,6 +27,52 @@ export async function assertSecretsSaved(context: Context): Promise<void> {
     .then((archive) => verifyArchive(archive))
     .finally(() => clearTimeout(timer));
   await assertSavedIn(context, { unreadable });
+}
+
+/** A check is as old as its snapshot, so one that has just ended is not repeated. Milliseconds. */
+const FRESH_MS = 10_000;
+
+/** {@link assertSecretsSaved} for a rollout, whose first snapshot usually makes a second one unnecessary. */
+export class SecretsCheck {
+  #stored: VersionedSecrets | undefined;
+  #checkedAt = Number.NEGATIVE_INFINITY;
+
+  /** Takes the pre-upgrade snapshot, and checks it. */
+  async snapshot(context: StepContext, reason: string): Promise<void> {
+    const stored = new VersionedSecrets();
+    await assertSavedIn(context, await snapshot(context, 'upgrade', reason, (key) => stored.note(key)));
+    this.#stored = stored;
+  }
+
+  /** Runs the check of a step-down that follows within seconds. */
+  async prepare(context: StepContext): Promise<void> {
+    if (!(await this.#areAllSafe(context))) await assertSecretsSaved(context);
+    this.#checkedAt = performance.now();
+  }
+
+  /** The check of a step-down. */
+  async assertSaved(context: StepContext): Promise<void> {
+    if (performance.now() - this.#checkedAt > FRESH_MS) await this.prepare(context);
+    this.forget();
+  }
+
+  /** For a new leader, or other data. */
+  forget(): void {
+    this.#stored = undefined;
+    this.#checkedAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** The operator's role cannot list the mounts of namespaces. An empty list of those is a 404. */
+  async #areAllSafe(context: StepContext): Promise<boolean> {
+    if (this.#stored === undefined) return false;
+    const engine = await activeEngine(context);
+    const namespaces = await engine.answer({ method: 'GET', path: 'sys/namespaces', query: { list: 'true' } });
+    if (namespaces.status !== 404) return false;
+    const versioned = Object.values(await engine.mounts.list()).filter(
+      ({ type, options }) => type === 'kv-v2' || (options?.['version'] ?? '1') !== '1',
+    );
+    return versioned.every(({ uuid = '' }) => this.#stored?.isSafe(uuid));
+  }
 }
 
 /** The same where a snapshot has just been taken. */

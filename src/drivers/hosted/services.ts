@@ -1,11 +1,10 @@
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
-import { endOfOutput, quotedWord, sha256Of } from '../../lib/index.js';
+import { endOfOutput, quotedWord } from '../../lib/index.js';
 import {
+  hostPortOf,
   type IdentityDocument,
-  type ImageManifest,
+  listenerOf,
   QuorateError,
   reasonOf,
   SERVICES_HOME,
@@ -15,22 +14,10 @@ import {
 import { HostedNode, LOCK } from './node.js';
 import { assertNoProblems, filterCheck, filterProblems, type HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
-import { type Archive, HAS, Staging } from './staging.js';
 import type { HostedName } from './unit.js';
-import { uploadOnce } from './upload-once.js';
 
 /** User IDs that neither distributions nor systemd allocate (systemd's "Users, Groups, UIDs and GIDs"). */
 const IDS = { first: 60_800, last: 61_182 };
-
-/** A file of an image. */
-export interface ImageFile {
-  /** Relative to the image. */
-  readonly file: string;
-  readonly sha256: string;
-  readonly mode: number;
-  /** Returns the path of its gzip-compressed copy on this host. Only called if the server has no such file yet. */
-  readonly compressed: () => Promise<string>;
-}
 
 /** A text file on the server. */
 interface TextFile {
@@ -85,9 +72,6 @@ else grep -Em 1 '^(E:|W: Failed)' log || echo 'apt did not finish'; fi`;
   return reason === '' ? [] : [{ problem: `nft is not installed, and cannot be downloaded: ${reason}`, fix: NFT_FIX }];
 }
 
-/** Published programs, which servers may pass on unencrypted. */
-const PUBLIC = /^(bin|engine)\//;
-
 /** A node that runs as services of its host, on the host's own address and a block of ports. */
 export class ServicesNode extends HostedNode {
   readonly #layout: ReturnType<typeof servicesLayout>;
@@ -136,54 +120,6 @@ echo $agent`;
     assertNoProblems(this.shell, filterProblems(output));
   }
 
-  /** Gives it its image, which only root can change. Files that a neighbouring node has are linked and not sent. */
-  async receive(
-    files: readonly ImageFile[],
-    manifest: ImageManifest,
-    address: string,
-    progress: (line: string) => void,
-  ): Promise<void> {
-    const { root, program } = this.#layout;
-    const command = files.map(({ file, sha256 }) => `link ${quotedWord(file)} ${sha256}`);
-    const linked = await this.shell.run(
-      'look for the image',
-      `${HAS}
-link() {
-  mkdir -p "$(dirname "${program}/$1")"
-  for image in ${SERVICES_HOME}/*/image; do
-    grep -qs "$2" "$image/manifest.json" && has "$image/$1" $2 || continue
-    if ln -f "$image/$1" "${program}/$1"; then echo "$1"; return; fi
-  done
-}
-${command.join('\n')}`,
-    );
-    const missing = files.filter((one) => !linked.split('\n').includes(one.file));
-    const unpack = ({ file, sha256, mode }: ImageFile, from = '') => {
-      const path = quotedWord(`${program}/${file}`);
-      return `gzip -dc ${from} > ${path}
-has ${path} ${sha256} || { echo 'its checksum does not match' >&2; exit 1; }
-chmod ${(mode & 0o555).toString(8)} ${path}`;
-    };
-    const staging = new Staging(this.shell, `${root}/staging`, address, progress);
-    const shared = missing.filter(({ file }) => PUBLIC.test(file));
-    const plugins = missing.filter(({ file }) => file.startsWith('plugins/'));
-    const key = [this.name.environment, ...shared.map(({ sha256 }) => sha256)].join();
-    const archives = [
-      ...(shared.length === 0 ? [] : await uploadOnce(key, staging, () => upload(shared, staging))),
-      ...(await upload(plugins, staging)),
-    ];
-    for (const one of missing) {
-      const archive = archives.find(({ file }) => file === one.file);
-      const script = `${HAS}\n${unpack(one, archive && `< ${staging.pathOf(archive)}`)}`;
-      await this.shell.run(`store ${one.file}`, script, archive ? undefined : createReadStream(await one.compressed()));
-    }
-    // Under SELinux, systemd may not run files with the label of /var/lib.
-    const script = `rm -rf ${staging.dir}
-cat > ${program}/manifest.json
-if selinuxenabled 2>/dev/null; then chcon -R -t bin_t ${program}; fi`;
-    await this.shell.run('store the image', script, Readable.from([JSON.stringify(manifest)]));
-  }
-
   /** Writes its units and scripts. */
   async install(files: readonly TextFile[]): Promise<void> {
     const lines = files.map(
@@ -212,6 +148,30 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     await this.shell.run(`update the packet filter of ${this.name.id}`, script);
   }
 
+  /**
+   * Takes the clients that are redirected to the server's other node, for longer than a step-down can take. The rule is
+   * added to the loaded table, which may be that of an earlier release.
+   *
+   * @param from that node's address. @param to its own
+   */
+  async takeRedirects(from: string, to: string): Promise<void> {
+    const { root, runtime } = this.#layout;
+    const [table, set] = [`inet ${this.#unit}`, `redirects_${Date.now()}`];
+    const script = `cd ${runtime}
+cat > redirects <<END
+add set ${table} ${set} { type inet_service; flags timeout; elements = { ${listenerOf(from, 'redirected').port} timeout 2m } }
+add rule ${table} endpoint meta nfproto ipv4 fib daddr type local tcp dport @${set} dnat ip to ${hostPortOf(to, 'redirected')}
+END
+echo 'include "${runtime}/redirects"' 1<> nft
+for attempt in $(seq 250); do
+  if ${root}/nft/nft list set ${table} ${set} > /dev/null 2>&1; then exit 0; fi
+  sleep 0.02
+done
+echo 'the rule was not loaded: see the journal of ${this.#unit}-filter.service' >&2
+exit 1`;
+    await this.shell.run(`lead redirected clients to ${this.name.id}`, script);
+  }
+
   async start(): Promise<void> {
     const { root, program } = this.#layout;
     const script = `${LOCK}
@@ -223,17 +183,6 @@ sync -f ${root} /etc/systemd/system
 systemctl start ${this.#unit}.service ${this.#unit}-agent.service || { journalctl --quiet -o cat -n 10 -u '${this.#unit}*' >&2; exit 1; }`;
     await this.shell.run(`start ${this.name.id}`, script);
   }
-}
-
-/** Later files are compressed while the first is sent. */
-async function upload(files: readonly ImageFile[], staging: Staging): Promise<readonly Archive[]> {
-  const archives = files.map(async ({ file, compressed }) => {
-    const path = await compressed();
-    return { file, path, bytes: (await stat(path)).size, sha256: await sha256Of(path) };
-  });
-  for (const archive of archives) archive.catch(() => undefined);
-  for (const archive of archives) await staging.upload(await archive);
-  return await Promise.all(archives);
 }
 
 /** The script that runs the tunnel of the newest image that the host has of these nodes. */

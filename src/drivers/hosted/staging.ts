@@ -25,6 +25,16 @@ export interface Archive {
   readonly sha256: string;
 }
 
+/** A file of an image. */
+export interface ImageFile {
+  /** Relative to the image. */
+  readonly file: string;
+  readonly sha256: string;
+  readonly mode: number;
+  /** Only called if the server has no such file yet. */
+  readonly compressed: () => Promise<Archive>;
+}
+
 /** Servers that take longer for these archives, about 1 MB/s, are better served by the workstation. */
 const secondsFor = (archives: readonly Archive[]) =>
   30 + Math.ceil(archives.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6);
@@ -44,10 +54,12 @@ export class Staging {
   }
 
   /** Sends an archive over SSH, and resumes if the connection breaks. @throws QuorateError of {@link HostShell.run} */
-  async upload(archive: Archive): Promise<void> {
+  async upload(archive: Archive, storedBytes = 0): Promise<void> {
+    if (storedBytes === archive.bytes) return this.#report(archive, storedBytes);
     const size = `stat -c %s ${this.pathOf(archive)} 2>/dev/null || echo 0`;
     let brokeAt: number | undefined;
-    for (let blocks = 0; ; ) {
+    for (let blocks = Math.floor(storedBytes / BLOCK_BYTES); ; ) {
+      const began = Date.now();
       try {
         if (brokeAt !== undefined) {
           const stored = Math.floor(Number(await this.shell.run('resume the transfer', size)) / BLOCK_BYTES);
@@ -59,20 +71,24 @@ export class Staging {
         if (!hasCode(error, 'QRT-HOST-UNREACHABLE')) throw error;
         if (brokeAt === undefined) this.progress(`the connection to ${this.shell.host.address} broke: resuming`);
         brokeAt ??= Date.now();
-        if (Date.now() - brokeAt > PATIENCE_MS) throw error;
+        // A long attempt may have made progress, which only the next one finds out.
+        if (began - brokeAt > PATIENCE_MS) throw error;
         await delay(RETRY_MS);
       }
     }
+  }
+
+  #report({ file, bytes }: Archive, sentBytes: number): void {
+    this.progress(
+      `copy ${file} to ${this.shell.host.address}: ${Math.ceil(sentBytes / 1e6)} of ${Math.ceil(bytes / 1e6)} MB`,
+    );
   }
 
   /** Writes at a position and does not append: the writer of a broken connection may still be running. */
   async #send(archive: Archive, skippedBlocks: number): Promise<void> {
     const start = skippedBlocks * BLOCK_BYTES;
     const input = createReadStream(archive.path, { start, highWaterMark: 1 << 18 });
-    const report = () => {
-      const [sent, all] = [start + input.bytesRead, archive.bytes].map((bytes) => Math.ceil(bytes / 1e6));
-      this.progress(`copy ${archive.file} to ${this.shell.host.address}: ${sent} of ${all} MB`);
-    };
+    const report = () => this.#report(archive, start + input.bytesRead);
     const script = `mkdir -p ${this.dir}
 dd of=${this.pathOf(archive)} bs=${BLOCK_BYTES} seek=${skippedBlocks} conv=notrunc status=none`;
     report();

@@ -3,7 +3,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { proxyOptions, sha256Of } from '../../lib/index.js';
+import { proxyOptions, sha256Of, shared } from '../../lib/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { program } from './program.js';
 
@@ -47,10 +47,19 @@ export async function nodeProgram(
   signal?: AbortSignal,
   architecture: Architecture = USUAL_ARCHITECTURE,
 ): Promise<NodeProgram> {
-  const { version } = NODE_RUNTIME;
+  const path = await nodePath(cache, signal, architecture);
+  return { path, version: NODE_RUNTIME.version, sha256: await sha256Of(path) };
+}
+
+/** Like {@link nodeProgram}, for a caller that checks the pinned checksum later. */
+export async function nodePath(
+  cache: string,
+  signal: AbortSignal | undefined,
+  architecture: Architecture,
+): Promise<string> {
   const path = join(cache, nodeFile(architecture));
-  if (!existsSync(path)) await fetchInto(path, architecture, signal);
-  return { path, version, sha256: await sha256Of(path) };
+  if (!existsSync(path)) await shared(path, () => fetchInto(path, architecture, signal));
+  return path;
 }
 
 async function fetchInto(path: string, architecture: Architecture, signal?: AbortSignal): Promise<void> {

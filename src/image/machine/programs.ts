@@ -4,7 +4,7 @@ import { cacheDirectory, sha256Of } from '../../lib/index.js';
 import type { Architecture, ImageInputs, ImageManifest } from '../../schema/index.js';
 import { agentOfInputs } from '../inputs.js';
 import { type AcquiredEngine, filesOf, manifestOfPlugins, pluginsIn } from '../process/bake.js';
-import { type NodeProgram, nodeProgram } from './node-runtime.js';
+import { NODE_RUNTIME, type NodeProgram, nodePath } from './node-runtime.js';
 import type { ProgramFile } from './provision.js';
 
 /** The manifest of a machine image, before its files are known. */
@@ -62,13 +62,18 @@ export async function programsIn({
   readonly architecture: Architecture;
   readonly signal: AbortSignal;
 }): Promise<ProgramFile[]> {
-  const node = await nodeProgram(join(cacheDirectory(), 'node'), signal, architecture);
   const own = Object.entries(manifest.files).filter(([file]) => !file.startsWith('templates/machine/'));
   return [
-    { file: 'bin/node', from: node.path, sha256: node.sha256, mode: 0o755 },
+    await runtimeFor(architecture, signal),
     ...own.map(([file, sum]) => {
       const mode = /^(engine|plugins)\//.test(file) ? 0o755 : 0o644;
       return { file, from: join(dir, file), sha256: sum, mode };
     }),
   ];
+}
+
+/** Node.js as a server gets it, which verifies the pinned checksum. */
+export async function runtimeFor(architecture: Architecture, signal: AbortSignal): Promise<ProgramFile> {
+  const from = await nodePath(join(cacheDirectory(), 'node'), signal, architecture);
+  return { file: 'bin/node', from, sha256: NODE_RUNTIME[architecture].program, mode: 0o755 };
 }

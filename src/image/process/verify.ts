@@ -25,10 +25,12 @@ export interface Inspection {
    * @default true
    */
   readonly thorough?: boolean;
+  /** Files that the caller verifies by itself. @default none */
+  readonly except?: (file: string) => boolean;
 }
 
 /** Compares every file of an image with its manifest, and the manifest's digest with the name of the directory. */
-export async function inspectImage(dir: string, { thorough = true }: Inspection = {}): Promise<ImageCondition> {
+export async function inspectImage(dir: string, { thorough = true, except }: Inspection = {}): Promise<ImageCondition> {
   if (!existsSync(dir)) return { condition: 'absent' };
   const manifest = readManifest(dir);
   if (manifest === null) return { condition: 'damaged', reason: 'its manifest is missing or invalid' };
@@ -38,10 +40,10 @@ export async function inspectImage(dir: string, { thorough = true }: Inspection 
   }
   const stats = await statsOf(dir, Object.keys(manifest.files));
   if (!thorough && isDeepStrictEqual(readJson(join(dir, VERIFIED)), stats)) return { condition: 'intact', manifest };
-  const wrong = await wrongFiles(dir, manifest);
+  const wrong = await wrongFiles(dir, manifest, except);
   if (wrong.length > 0) return { condition: 'damaged', reason: `${wrong.join(', ')} does not match the manifest` };
   // If the image cannot be written to, it is hashed again the next time.
-  await writeFileAtomically(join(dir, VERIFIED), `${JSON.stringify(stats)}\n`).catch(() => undefined);
+  if (!except) await writeFileAtomically(join(dir, VERIFIED), `${JSON.stringify(stats)}\n`).catch(() => undefined);
   return { condition: 'intact', manifest };
 }
 
@@ -50,8 +52,8 @@ export function readManifest(dir: string): ImageManifest | null {
   return imageManifest.safeParse(readJson(join(dir, MANIFEST))).data ?? null;
 }
 
-async function wrongFiles(dir: string, { files }: ImageManifest): Promise<string[]> {
-  const entries = Object.entries(files);
+async function wrongFiles(dir: string, { files }: ImageManifest, except: Inspection['except']): Promise<string[]> {
+  const entries = Object.entries(files).filter(([file]) => !except?.(file));
   const found = await Promise.all(entries.map(([file]) => sha256Of(join(dir, file)).catch(() => 'missing')));
   return entries.flatMap(([file, expected], index) => (found[index] === expected ? [] : [file]));
 }

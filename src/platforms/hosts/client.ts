@@ -23,7 +23,7 @@ import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
 import { listens, ReachabilityCache } from './reachability.js';
-import { isAbsent, Servers } from './servers.js';
+import { hasAddress, isAbsent, Servers } from './servers.js';
 import { Tunnels } from './tunnels.js';
 
 /** A machine boots in a second, and in minutes on an emulated processor. */
@@ -88,7 +88,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async state(id: string): Promise<MachineState> {
-    const machine = await this.#registry.get(id);
+    const machine = this.#registry.recent((one) => one.id === id) ?? (await this.#registry.get(id));
     if (machine === undefined) return 'unknown';
     // Whatever answers on its address is another machine.
     if (machine.phase !== 'started') return machine.phase === 'waiting' ? 'stopped' : 'gone';
@@ -100,7 +100,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async channel(id: string): Promise<AgentChannel> {
-    const machine = await this.#known(id);
+    const machine = this.#registry.recent((one) => one.id === id) ?? (await this.#known(id));
     if (hasPortBlock(machine.address)) return tunnelChannel(() => this.#tunnels.to(machine), this.#socketOf(machine));
     const { address: host, host_key: hostKey } = machine;
     const target = { host, user: MACHINE_USERS.operator, privateKey: await this.owner.sshKey(), hostKey };
@@ -256,7 +256,8 @@ export class HostsClient implements PlatformClient {
 
   /** Connects to a port of a server through its tunnel, or directly if there is no login to it. */
   async #dial({ host, port }: { readonly host: string; readonly port: number }): Promise<Duplex> {
-    const machine = (await this.#servers.nodes()).find(({ address }) => ipOf(address) === host);
+    const isThere = (one: EnrolledMachine) => hasAddress(one) && ipOf(one.address) === host;
+    const machine = this.#registry.recent(isThere) ?? (await this.#registry.all()).find(isThere);
     const tunnel = machine && (await this.#tunnels.to(machine).catch(() => undefined));
     return await (tunnel?.connect({ host, port }, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
   }

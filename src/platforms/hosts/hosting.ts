@@ -2,19 +2,21 @@ import { OpStateStore } from '../../cluster/index.js';
 import {
   assertHostReady,
   assertNotServed,
+  EarlyUpload,
   type HostShell,
   type NodeOnHost,
   newMachineId,
   nodesOnHost,
   ServerSystem,
+  ServicesNode,
 } from '../../drivers/index.js';
-import { hasTerminal } from '../../lib/index.js';
+import { hasTerminal, shared } from '../../lib/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import { type HostAddresses, type HostedRequest, type Hosting, noMachine } from '../client.js';
 import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
-import { prepareContainer, prepareServices } from './install.js';
+import { imageFileOf, prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { assertServerCertificate } from './server-certificate.js';
 import { isAbsent, type Servers } from './servers.js';
@@ -78,16 +80,12 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     }
   }
 
-  /** Terraform destroys the machines of all slots at once, and each of them tidies up. */
-  const wiping = new Map<string, Promise<void>>();
-
   async function wipe(machine: EnrolledMachine, signal?: AbortSignal): Promise<void> {
     const { id, host, phase } = machine;
     if (host === undefined || phase === 'wiped') return;
     const begin = () => servers.shell(machine, (shell) => wipeIn(shell, machine), { signal, patient: true });
-    const work = wiping.get(id) ?? begin().finally(() => wiping.delete(id));
-    wiping.set(id, work);
-    await work;
+    // Terraform destroys the machines of all slots at once, and each of them tidies up.
+    await shared(`wipe of ${environment} ${id}`, begin);
   }
 
   return {
@@ -118,6 +116,22 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
         await servers.logInFirst();
         return await attempt();
       });
+    },
+    uploadEarly: (host, programs) =>
+      EarlyUpload.plan(environment, host.address, (upload) =>
+        servers.logIn(host, async (shell) =>
+          upload.send(
+            shell,
+            (await programs()).map((one) => imageFileOf(one)),
+          ),
+        ),
+      ),
+    takeRedirects: async (id, from) => {
+      const machine = await registry.get(id);
+      if (machine === undefined) throw noMachine(environment, id);
+      const take = (shell: HostShell) =>
+        new ServicesNode(shell, { environment, id }).takeRedirects(from, machine.address);
+      await servers.shell(machine, take, { patient: true });
     },
     logIn: async (id, host) => await registry.change(id, { host }),
     wipe: async (id) => {

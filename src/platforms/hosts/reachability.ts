@@ -6,6 +6,8 @@ import { PORTS } from '../../schema/index.js';
 const ANSWER_MS = 1_000;
 /** How long silence is believed. To ask a dead host takes seconds, and a convergence looks before every step. */
 const SILENT_MS = 10_000;
+/** How long an answer is believed. Every step lists the machines several times, and each poll is a round trip. */
+const RUNNING_MS = 2_000;
 
 /** Whether the agent on this address takes connections. That needs no key, so that plans and monitors can ask. */
 export async function listens(address: string): Promise<boolean> {
@@ -20,7 +22,7 @@ export async function listens(address: string): Promise<boolean> {
   }
 }
 
-/** Shares polls that are in progress, and remembers those that found nothing out. */
+/** Shares polls that are in progress, and remembers silence and answers for a moment. */
 export class ReachabilityCache {
   readonly #polls = new Map<string, { readonly state: Promise<MachineState>; until: number }>();
 
@@ -32,7 +34,7 @@ export class ReachabilityCache {
     const entry = { state: found.then(([state]) => state), until: Number.POSITIVE_INFINITY };
     this.#polls.set(id, entry);
     void found.then(
-      ([, silent]) => (entry.until = silent ? Date.now() + SILENT_MS : 0),
+      ([state, silent]) => (entry.until = Date.now() + (silent ? SILENT_MS : state === 'running' ? RUNNING_MS : 0)),
       () => (entry.until = 0),
     );
     return await entry.state;

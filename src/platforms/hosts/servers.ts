@@ -27,7 +27,7 @@ export class Servers {
 
   /** The nodes that have an address, or wait for one. */
   async nodes(): Promise<readonly EnrolledMachine[]> {
-    return (await this.registry.all()).filter(({ released, phase }) => !released && phase !== 'wiped');
+    return (await this.registry.all()).filter(hasAddress);
   }
 
   /** On a terminal, logs in to the nodes' hosts now, so that the prompts of `ssh` and sudo come before anything else. */
@@ -60,6 +60,8 @@ export class Servers {
     return hasPortBlock(address) ? new ServicesNode(shell, name) : new HostedMachine(shell, name);
   }
 }
+
+export const hasAddress = ({ released, phase }: EnrolledMachine): boolean => !released && phase !== 'wiped';
 
 const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
 

@@ -44,6 +44,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       const position = { environment, host, slot, node_addresses };
       if (isKnownAs<Position>(position) && !provider.run.hasApplied)
         await assertAddressLeft(provider.environment(position.environment), position);
+      if (isKnownAs<Config>(config) && !provider.run.hasApplied) provider.run.hostedMachines.push(config);
       return set('status', 'running');
     }
     const addresses = config.node_addresses;

@@ -78,15 +78,17 @@ export type Step =
   /** Makes the agent's `/ready` fail, so that the load balancer drains the node. */
   | { readonly type: 'withdraw'; readonly node: string }
   | { readonly type: 'promote'; readonly node: string }
-  | { readonly type: 'demote'; readonly node: string }
-  /** Takes leadership from this node, once. */
-  | { readonly type: 'step-down'; readonly node: string }
+  | { readonly type: 'demote'; readonly node: string; readonly beforeStepDownOf?: string }
+  /** Takes leadership from this node, once. `redirectsTo` is on its server, and gets the clients that are redirected to it. */
+  | { readonly type: 'step-down'; readonly node: string; readonly redirectsTo?: string }
   /** Removes a peer from the raft configuration; its process keeps running until the removal is confirmed. `finding` says why a new voter failed verification. */
   | {
       readonly type: 'remove';
       readonly node: string;
       readonly finding?: string;
       readonly isLeader?: true;
+      /** No server may fail from this step until that leader has left, so its checks come first. */
+      readonly beforeStepDownOf?: string;
       /** Its server remains a member, so wiping it takes the place of a rotation of the peer seal's key. */
       readonly isReplacedInPlace?: true;
     }

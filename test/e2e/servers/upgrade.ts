@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { rolloutReportSchema } from '../../../src/rollout-report/index.js';
 import { ENGINE } from '../../support/labs/engine.js';
 import { InitStack } from '../../support/mistakes/init-stack.js';
 import { losingNothing, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
@@ -75,6 +76,22 @@ export function upgrade(scenario: Scenario): void {
     expect(text).toContain('engine/bao');
     expect(text).not.toContain('bin/node');
     expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
+  });
+
+  test('it changed the leader once, and restarted no engine that served', async () => {
+    const { team } = scenario;
+    const stored = await team.run(team.jump, `cat "$(ls -t ${TEAM_DIRECTORY}/store/reports/*.json | head -n 1)"`);
+    const { leaders, before, after, no_tolerance_ms } = rolloutReportSchema.parse(JSON.parse(stored));
+    expect(leaders.map((id) => (before.nodes.includes(id) ? 'o' : 'n')).join('')).toMatch(/^o+n+$/);
+    // Starved engines elect by themselves, and log that.
+    const logs = await team.onAll(
+      "grep -c 'heartbeat timeout reached' /var/lib/quorate-services/*/home/logs/engine.log || true",
+    );
+    const unplanned = logs.reduce((sum, count) => sum + Number(count), 0);
+    expect(leaders.filter((id) => after.nodes.includes(id)).length).toBeLessThanOrEqual(1 + unplanned);
+    // Each starts closed, and once more to open its listener, before it gets traffic.
+    expect(await team.onAll('cat /run/quorate-*/run/engine.starts | wc -l')).toEqual(['2', '2', '2']);
+    expect(no_tolerance_ms).toBeTypeOf('number');
   });
 
   test('old and new nodes of a server had different user ids', async () => {

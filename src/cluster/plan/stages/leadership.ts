@@ -1,4 +1,5 @@
-import type { PlanContext } from '../context.js';
+import { hasPortBlock, ipOf } from '../../../schema/index.js';
+import { nodeOf, type PlanContext } from '../context.js';
 import { type Decision, held, type Stage, step, waitFor } from '../decision.js';
 import { isLedByOther } from '../downgrade.js';
 import { canLoseVote } from '../quorum.js';
@@ -33,7 +34,8 @@ export function moveFrom(ctx: PlanContext, leader: string, reason: string): Deci
   const asked = opState.lastLeadershipMoveAt ?? 0;
   const since = observed.cluster?.activeSince ?? 0;
   if (now - Math.max(asked, since) >= desired.timing.leadershipSpacing) {
-    return step('move-leadership', { type: 'step-down', node: leader }, reason);
+    const redirectsTo = successorOnServer(ctx, leader);
+    return step('move-leadership', { type: 'step-down', node: leader, ...(redirectsTo && { redirectsTo }) }, reason);
   }
   return waitFor(ctx, {
     phase: 'move-leadership',
@@ -50,4 +52,12 @@ export function moveFrom(ctx: PlanContext, leader: string, reason: string): Deci
         `Check \`quorate logs ${desired.environment} ${leader}\` and the health of the new voters, then deploy again.`,
       ),
   });
+}
+
+/** The node that serves clients on the IP address of one that leaves, and so can take its redirected clients too. */
+export function successorOnServer(ctx: PlanContext, id: string): string | undefined {
+  const own = ctx.servers.find((server) => server.id === id)?.address;
+  if (own === undefined || ctx.rollingBack || !ctx.retirees.includes(id)) return undefined;
+  const next = ctx.desired.nodes.find(({ address }) => hasPortBlock(address) && ipOf(address) === ipOf(own));
+  return next && nodeOf(ctx, next.id).report?.admitted ? next.id : undefined;
 }

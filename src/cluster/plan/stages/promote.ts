@@ -1,6 +1,5 @@
 import { list, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitFor } from '../decision.js';
-import { joinBatch } from './join.js';
 
 /** How long a promotion or demotion may take to be carried out before it is asked for again, milliseconds. */
 export const RECONCILE_TIME = 15_000;
@@ -20,7 +19,7 @@ function promoteByName(ctx: PlanContext, waiting: readonly string[]): Decision {
   });
   const asked = together(
     'promote',
-    joinBatch(ctx, unasked),
+    unasked,
     (node) => ({ type: 'promote', node }),
     (node) => `${node} is verified and is to be a voter`,
   );

@@ -3,6 +3,7 @@ import { type Decision, held, type Stage, step, waitedFor, waitFor } from '../de
 import { isLedByOther } from '../downgrade.js';
 import { canLoseVote } from '../quorum.js';
 import { hasFailedJoin, resetFailedJoin } from './failed-join.js';
+import { successorOnServer } from './leadership.js';
 import { isReplacedInPlace } from './peer-seal.js';
 import { RECONCILE_TIME } from './promote.js';
 
@@ -72,7 +73,8 @@ function awaitSentOn(ctx: PlanContext, node: string): Decision | null {
   // The leader's clock may be ahead.
   const stayed = Math.max(now - moved, waitedFor(ctx, 'leadership-spacing', [node]));
   const { report } = nodeOf(ctx, node);
-  if (stayed >= ((report?.heldClientAgo ?? SENT_ON) < SENT_ON ? HELD : SENT_ON)) return null;
+  const usual = successorOnServer(ctx, node) === undefined ? SENT_ON : 0;
+  if (stayed >= ((report?.heldClientAgo ?? SENT_ON) < SENT_ON ? HELD : usual)) return null;
   // Only the node's own word counts, and silence is none: an engine does not answer while it gives up leadership.
   if (report?.process !== 'running' || report.sealed === true) return null;
   return waitFor(ctx, {
@@ -87,9 +89,25 @@ function takeOut(ctx: PlanContext, node: string, reason: string): Decision {
   if (!canLoseVote(ctx, node)) return atRisk(ctx, node);
   return step(
     'retire',
-    { type: 'remove', node, ...(isReplacedInPlace(ctx, node) && { isReplacedInPlace: true }) },
+    {
+      type: 'remove',
+      node,
+      ...(isReplacedInPlace(ctx, node) && { isReplacedInPlace: true }),
+      ...beforeStepDown(ctx, node),
+    },
     reason,
   );
+}
+
+/** Marks the step that leaves the leader as the last old voter, on a server that it shares with a new one. */
+function beforeStepDown(ctx: PlanContext, node: string): { readonly beforeStepDownOf?: string } {
+  const { leader, outgoing, voters, live } = ctx;
+  const old = outgoing.filter((id) => voters.includes(id));
+  if (leader === null || node === leader || !live.has(node)) return {};
+  if (old.length !== 2 || !old.includes(leader) || !old.includes(node)) return {};
+  const { host } = nodeOf(ctx, leader);
+  const isShared = host !== undefined && voters.some((id) => id !== leader && nodeOf(ctx, id).host === host);
+  return isShared ? { beforeStepDownOf: leader } : {};
 }
 
 /** Demotes one standby after the other, then the leader; the next leader carries the leader's demotion out. */
@@ -103,7 +121,7 @@ function demoteNext(ctx: PlanContext, followers: readonly string[]): Decision | 
     const why = following.includes(next)
       ? 'is a follower and must not vote'
       : 'is not in the stack and must not become the leader again';
-    return step('retire', { type: 'demote', node: next }, `${next} ${why}`);
+    return step('retire', { type: 'demote', node: next, ...beforeStepDown(ctx, next) }, `${next} ${why}`);
   }
   return waitFor(ctx, {
     phase: 'retire',

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { demote, promote, remove } from '../../../../src/cluster/steps/membership.js';
 import { reset } from '../../../../src/cluster/steps/run-step.js';
@@ -42,6 +43,17 @@ describe('a change of membership', () => {
     await expect(change(led({ [A]: true, [B]: !voter }, error).steps, B)).rejects.toMatchObject({ status: 500 });
     // The engine gives the same answer for unknown ids.
     await expect(change(led({ [A]: true }, error).steps, B)).rejects.toMatchObject({ status: 500 });
+  });
+
+  it('sends promotions one at a time, because OpenBao loses concurrent ones', async () => {
+    const calls: string[] = [];
+    const ask = async () => {
+      calls.push('begin');
+      calls.push(await delay(5, 'end'));
+    };
+    const steps = context({ engines: { [A]: engine(200, { raft: { promote: ask } }) } });
+    await Promise.all([promote(steps, B), promote(steps, C)]);
+    expect(calls).toEqual(['begin', 'end', 'begin', 'end']);
   });
 
   it('that is refused for another reason is an error, whatever the configuration says', async () => {

@@ -1,0 +1,29 @@
+import { providerMayApply } from '../distribution/index.js';
+import { runtimeFor } from '../image/index.js';
+import { acquireBinaries } from '../operations/deploy/bake-image.js';
+import { DEPLOYING, type DeclaredImage } from '../platforms/index.js';
+import { hasPortBlock, USUAL_ARCHITECTURE } from '../schema/index.js';
+import type { Deployment } from './deployment.js';
+
+/**
+ * Starts to upload the planned machines' programs if this process plans for `quorate deploy`, and will also apply. Called
+ * when the plan has observed the cluster: on a full link, nodes would seem silent.
+ */
+export async function uploadEarly(provider: Deployment): Promise<void> {
+  if (process.env[DEPLOYING] !== '1' || !providerMayApply()) return;
+  for (const machine of provider.run.hostedMachines.splice(0)) await uploadTo(provider, machine);
+}
+
+async function uploadTo(provider: Deployment, config: Deployment['run']['hostedMachines'][number]): Promise<void> {
+  if (config.bake === null || !config.node_addresses.some(hasPortBlock)) return;
+  const image = JSON.parse(config.bake) as DeclaredImage;
+  const architecture = config.architecture ?? USUAL_ARCHITECTURE;
+  // It outlives the call that plans.
+  const { signal } = new AbortController();
+  const context = { projectDir: provider.projectDir, assets: provider.assets, signal, progress: () => undefined };
+  const { hosting } = await provider.environment(config.environment).clientAt({ type: 'hosts' });
+  hosting?.uploadEarly({ ...config.login, address: config.host }, async () => {
+    const { path: from, sha256 } = await acquireBinaries({ ...image, plugins: null }, architecture, context);
+    return [await runtimeFor(architecture, signal), { file: image.engine.name, from, sha256, mode: 0o755 }];
+  });
+}
