@@ -1,15 +1,16 @@
 import { benchAws } from './aws.js';
 import { benchBalancer } from './balancer.js';
 import { benchCommand } from './command.js';
+import { benchGigabyte } from './gigabyte.js';
 import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
 import { benchMainJob, type MainJobFigure } from './main-job.js';
 import { describe } from './measure.js';
-import { benchPauses } from './pauses.js';
 import { benchReview } from './review.js';
 import { benchLeaderLoss } from './rollout/leader-loss.js';
 import { benchLeadership } from './rollout/leadership.js';
 import { benchUpgrades } from './rollout/upgrade.js';
+import { benchServerUpgrade } from './server-upgrade.js';
 import { benchServers, benchSlowLink } from './servers.js';
 
 type Bench = (runs: number) => Promise<readonly MainJobFigure[]> | readonly MainJobFigure[];
@@ -18,9 +19,12 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'main-job': benchMainJob,
   command: benchCommand,
   servers: benchServers,
-  'pauses-openbao': (runs) => benchPauses(runs, 'openbao@2.7.1', 'openbao@2.7.2'),
-  'pauses-vault': (runs) => benchPauses(runs, 'vault@1.21.3', 'vault@1.21.4'),
-  'slow-link': benchSlowLink,
+  'servers-openbao': (runs) => benchServerUpgrade(runs, 'openbao@2.7.1', 'openbao@2.7.2'),
+  'servers-vault': (runs) => benchServerUpgrade(runs, 'vault@1.21.3', 'vault@1.21.4'),
+  'gigabyte-openbao': (runs) => benchGigabyte(runs, 'openbao@2.6.2', 'openbao@2.7.2'),
+  'gigabyte-vault': (runs) => benchGigabyte(runs, 'vault@1.19.0', 'vault@1.21.4'),
+  'slow-link-openbao': (runs) => benchSlowLink(runs, 'openbao@2.7.2'),
+  'slow-link-vault': (runs) => benchSlowLink(runs, 'vault@1.21.4'),
   images: benchImages,
   machines: benchMachines,
   leadership: (runs) => benchLeadership(4 * runs),

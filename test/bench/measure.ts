@@ -41,7 +41,29 @@ export function describe({ name, unit, target, samples, against }: Figure): stri
   const range = `${value(Math.min(...samples))} to ${value(Math.max(...samples))}, ${samples.length} runs`;
   const goal = target === null ? '' : `, target ${value(target)}: ${median(samples) <= target ? 'met' : 'not met'}`;
   const ratio = against
-    ? `, ${(median(samples) / median(against.samples)).toFixed(1)} × ${against.name} (${value(median(against.samples))})`
+    ? `, ${(median(samples) / median(against.samples)).toFixed(2)} × ${against.name} (${value(median(against.samples))})`
     : '';
   return `${name}: median ${value(median(samples))} (${range})${goal}${ratio}`;
+}
+
+/** The seconds of one run, by name. */
+export type Run = Record<string, number>;
+
+/** Repeats a long measurement, and prints each run. @param against the name that a figure is compared with */
+export async function figuresOf(
+  runs: number,
+  measure: () => Promise<Run>,
+  against: (name: string) => string | undefined = () => undefined,
+): Promise<Figure[]> {
+  const all: Run[] = [];
+  while (all.length < runs) {
+    const run = await measure();
+    const values = Object.entries(run).map(([name, value]) => `${name} ${value.toFixed(2)}`);
+    process.stdout.write(`run ${all.push(run)} of ${runs}: ${values.join('; ')}\n`);
+  }
+  const series = (name: string) => ({ name, samples: all.map((run) => run[name] ?? Number.NaN) });
+  return Object.keys(all[0] ?? {}).map((name) => {
+    const other = against(name);
+    return { ...series(name), unit: 's', target: null, ...(other && { against: series(other) }) };
+  });
 }

@@ -1,4 +1,6 @@
-import { median } from './measure.js';
+import { cpus } from 'node:os';
+import type { Lab } from '../support/labs/lab.js';
+import { median, type Run } from './measure.js';
 
 /** A phase of a command. It ends with the first line that matches its pattern. */
 export interface Phase {
@@ -49,4 +51,31 @@ export function describePhases(phases: readonly Phase[], runs: readonly (readonl
   return phases
     .map(({ name }, index) => `  ${median(runs.map((run) => run[index] ?? 0)).toFixed(2)} s  ${name}\n`)
     .join('');
+}
+
+/** Phases of an upgrade by `quorate deploy`. */
+export const UPGRADE: readonly Phase[] = [
+  { name: 'plan', end: /^fingerprint / },
+  { name: 'image and machines', end: /^update quorate_cluster/ },
+  { name: 'settings', end: /^ +take and verify/ },
+  { name: 'snapshot', end: /^ +configure / },
+  { name: 'join', end: /^ +verify / },
+  { name: 'votes and leadership', end: /^update quorate_cluster.*done/ },
+  { name: 'destruction', end: /$^/ },
+];
+
+/** Seconds that a processor has been idle, on average. */
+export const idleSeconds = (): number =>
+  cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0) / 1000;
+
+/** Deploys. Returns its duration, that of each phase, and for how long the processors were idle. */
+export async function profiledDeploy(lab: Lab, name: string, phases: readonly Phase[], variables = {}): Promise<Run> {
+  const [began, idle, { line, ended }] = [performance.now(), idleSeconds(), follow(phases)];
+  const { exitCode, text } = await lab.tryDeploy({ variables, onLine: line });
+  if (exitCode !== 0) throw new Error(text);
+  return {
+    [name]: (performance.now() - began) / 1000,
+    [`${name}: idle`]: idleSeconds() - idle,
+    ...Object.fromEntries(ended().map((seconds, at) => [`${name}: ${phases[at]?.name}`, seconds])),
+  };
 }

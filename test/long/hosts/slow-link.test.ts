@@ -1,9 +1,11 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { entryOf } from '../../support/labs/counting-client.js';
 import { SLOW_LINK } from '../../support/platforms/hosts/link.js';
 import { OldClient } from '../../support/platforms/hosts/old-client.js';
 import { RentedServers } from '../../support/platforms/hosts/rented.js';
-import type { Server } from '../../support/platforms/hosts/servers.js';
+import { footprintOf, type Server } from '../../support/platforms/hosts/servers.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const timeout = 1_200_000;
@@ -18,15 +20,41 @@ describe.runIf(HAS_RIG)('three servers behind a slow link', { timeout }, () => {
   });
   afterAll(() => rented?.stop());
 
+  test('begin to get the image while a deploy waits for approval, and keep nothing if it is refused', async () => {
+    const { lab, rig, footprints } = rented;
+    const held =
+      "for file in $(find /proc/[0-9]*/fd/3 -lname '/var/tmp/quorate-upload*' 2> /dev/null); do stat -Lc %s $file; done";
+    const largest = async () => {
+      const sizes = await Promise.all(servers.map(({ name }) => rig.run(name, `${held}; true`)));
+      return Math.max(...sizes.flatMap((lines) => lines.split('\n').map(Number)));
+    };
+    rented.declare(servers, 'vault@1.21.3');
+    const typing = `{ until [ -e answer ]; do sleep 0.2; done; echo no; } | script -qec 'npx quorate deploy ${lab.environment}' /dev/null`;
+    const deploy = lab.run('sh', ['-c', typing]);
+    try {
+      await expect.poll(largest, { timeout: 120_000, interval: 1_000 }).toBeGreaterThan(10e6);
+    } finally {
+      writeFileSync(join(lab.dir, 'answer'), '');
+    }
+
+    expect((await deploy).text).toContain('Nothing was changed.');
+    await expect.poll(largest, { timeout: 60_000, interval: 1_000 }).toBe(0);
+    for (const server of servers) expect(await footprintOf(rig, server)).toBe(footprints.get(server));
+  });
+
   test('get the image over it once, although it breaks', async () => {
     const { link, rig } = rented;
     link.shape = SLOW_LINK;
-    const cut = expect.poll(() => link.uploadedBytes, { timeout }).toBeGreaterThan(30e6);
+    link.cut();
+    const earlier = link.uploadedBytes;
+    const cut = expect.poll(() => link.uploadedBytes - earlier, { timeout }).toBeGreaterThan(100e6);
     const [text] = await Promise.all([rented.deploy(servers, 'vault@1.21.3'), cut.then(() => link.cut())]);
 
-    expect(text).toMatch(/ broke: resuming\n.*: copy bin\/node to \S+: [1-9]\d+ of \d+ MB/);
+    expect(text).toMatch(/ broke: resuming\n.*: copy engine\/vault to \S+: [1-9]\d+ of \d+ MB/);
     expect(text.match(/copy bin\/node, engine\/vault from /g)).toHaveLength(2);
-    expect(link.uploadedBytes / rented.compressedBytes()).toSatisfy((ratio) => ratio > 1 && ratio < 1.2);
+    expect((link.uploadedBytes - earlier) / (await rented.compressedBytes())).toSatisfy(
+      (ratio) => ratio > 1 && ratio < 1.2,
+    );
     for (const { name } of servers) {
       const files = await rig.run(name, 'ls /var/lib/quorate-services/*');
       expect(files.match(/image|staging/g)).toEqual(['image']);

@@ -17,8 +17,10 @@ export class Link {
 
   carry(operator: Socket, server: Socket): void {
     this.#sockets.push(operator);
+    // As ssh does on a connection of its own.
+    server.setNoDelay();
     if (this.shape) {
-      this.#forward(operator, server.setNoDelay(), 'up', this.shape);
+      this.#forward(operator, server, 'up', this.shape);
       this.#forward(server, operator, 'down', this.shape);
     } else pipeline(operator, server, operator, () => undefined);
   }

@@ -1,5 +1,7 @@
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isPublished } from '../../../../src/drivers/index.js';
+import { cacheDirectory } from '../../../../src/lib/index.js';
 import { CountingClient, whileCounting } from '../../labs/counting-client.js';
 import { Lab } from '../../labs/lab.js';
 import { PAUSE_MS } from '../../labs/own-machines.js';
@@ -55,11 +57,13 @@ export class RentedServers extends BehindJumpHost {
     return await this.deployed(servers, engine, by);
   }
 
-  /** The size of everything that deploys have compressed for the servers. */
-  compressedBytes(): number {
-    const dir = this.access.environment.paths.images;
-    const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.gz'));
-    return files.reduce((sum, file) => sum + statSync(join(dir, file)).size, 0);
+  /** The compressed size of the programs that the first server has. */
+  async compressedBytes(): Promise<number> {
+    const { files } = JSON.parse(await this.rig.run('one', 'cat /var/lib/quorate-services/*/image/manifest.json'));
+    const sizeOf = (file: string) => statSync(join(cacheDirectory(), 'compressed', `${files[file]}.gz`)).size;
+    return Object.keys(files)
+      .filter(isPublished)
+      .reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
   /** Expects that a client of port 8200 of this server loses no write during the work. */

@@ -5,6 +5,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 
+/** How often it asks who the leader is, at most. */
+const LEADER_MS = 300;
+
 /** Writes on a new connection each time, to the first server that accepts it, as Go does with a name. It never retries. */
 export class RoamingClient {
   readonly failures: { at: number; reason: string }[] = [];
@@ -14,6 +17,8 @@ export class RoamingClient {
   readonly certificates = new Set<string>();
   /** The longest time between two acknowledged writes. */
   gapMs = 0;
+  /** When that time ended. */
+  gapEnd = 0;
   written = 0;
   #running = true;
   readonly #done: Promise<void>;
@@ -34,19 +39,20 @@ export class RoamingClient {
 
   async #run(): Promise<void> {
     let [leader, acknowledged] = ['', Date.now()];
-    while (this.#running) {
+    for (let askedAt = 0; this.#running; await delay(this.pauseMs)) {
       try {
         await this.#send('POST', 'cubbyhole/count', JSON.stringify({ value: this.written + 1 }));
         this.written += 1;
-        this.gapMs = Math.max(this.gapMs, Date.now() - acknowledged);
+        if (Date.now() - acknowledged > this.gapMs) [this.gapMs, this.gapEnd] = [Date.now() - acknowledged, Date.now()];
         acknowledged = Date.now();
+        if (acknowledged - askedAt < LEADER_MS) continue;
+        askedAt = acknowledged;
         const seen = JSON.parse(await this.#send('GET', 'sys/leader')).leader_address || leader;
         if (leader !== '' && seen !== leader) this.moves.push(Date.now());
         leader = seen;
       } catch (error) {
         this.failures.push({ at: Date.now(), reason: String(error) });
       }
-      await delay(this.pauseMs);
     }
   }
 

@@ -1,0 +1,59 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { HAS_GO } from '../../support/agent/go.js';
+import { checkHistory, Recording } from '../../support/consistency/history.js';
+import { entryOf } from '../../support/labs/counting-client.js';
+import { ENGINE } from '../../support/labs/engine.js';
+import { lastReport } from '../../support/labs/last-report.js';
+import { expectNothingLost } from '../../support/labs/rollout.js';
+import { startWriters } from '../../support/labs/writers.js';
+import { nodeOn, RentedServers } from '../../support/platforms/hosts/rented.js';
+import type { Server } from '../../support/platforms/hosts/servers.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+const [OLD, NEW] = ENGINE.name === 'vault' ? ['vault@1.21.3', 'vault@1.21.4'] : ['openbao@2.7.1', 'openbao@2.7.2'];
+
+describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once', { timeout: 900_000 }, () => {
+  let rented: RentedServers;
+  let servers: readonly Server[];
+
+  beforeAll(async () => {
+    ({ rented, servers } = await RentedServers.start('nspawn', ['one', 'two', 'three']));
+    await rented.deploy(servers, OLD);
+  }, 900_000);
+  afterAll(() => rented?.stop());
+
+  test('keeps requests linearizable, and fails no write of a Go client that is redirected to it', async () => {
+    const { lab, access, rig } = rented;
+    const [{ address }] = servers as [Server];
+    const before = await lab.status();
+    await access.prepareMount(address);
+    const endpoint = { ...(await entryOf(access, address)), token: (await access.admin(address)).tokenInUse ?? '' };
+    const start = async () => ({
+      stopWriters: await startWriters(access, address),
+      recording: new Recording(endpoint),
+    });
+    let clients: ReturnType<typeof start> | undefined;
+    const onLine = (line: string) => {
+      if (/^ +verify /.test(line)) clients ??= start();
+    };
+
+    rented.declare(servers, NEW);
+    const { exitCode, text } = await lab.tryDeploy({ onLine });
+    if (clients === undefined) throw new Error(text);
+    const { recording, stopWriters } = await clients;
+    const connects = ({ name, address: ip }: Server) =>
+      rig.run(name, `bash -c ': <> /dev/tcp/${ip}/8215' 2> /dev/null; echo $?`);
+    const [codes, writes] = await Promise.all([Promise.all(servers.map(connects)), stopWriters(), recording.stop()]);
+
+    expect(exitCode, text).toBe(0);
+    expect(lastReport(lab).report.leaders).toEqual([before.leader, (await lab.status()).leader]);
+    expect(codes, "only the old leader's port still answers").toEqual(
+      servers.map((server) => (nodeOn(before, server).id === before.leader ? '0' : '1')),
+    );
+    expectNothingLost({ writes, old: [] });
+    expect(writes.none.map(({ error }) => error)).toContain('http-307');
+    expect(writes.go.filter(({ ok }) => !ok)).toEqual([]);
+    expect(recording.writes).toBeGreaterThan(100);
+    expect(await checkHistory(recording.history)).toEqual({ result: 'Ok' });
+  });
+});
