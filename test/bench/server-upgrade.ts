@@ -82,9 +82,14 @@ async function onServers(from: string, to: string): Promise<Run> {
     );
     const { canary, no_tolerance_ms = Number.NaN } = lastReport(lab).report;
     if (canary?.lost !== 0) throw new Error('writes were lost, or not measured');
-    const outside = client.failures.filter(({ at }) => at < client.gapEnd - client.gapMs || at > client.gapEnd);
+    const [moved = 0] = client.moves;
+    const move = client.gaps.findLast(({ to }) => to <= moved) ?? { from: 0, to: 0 };
+    const others = client.gaps
+      .filter((gap) => gap !== move)
+      .map(({ from, to }) => `${to - from} ms at ${from - moved} ms`);
+    const failed = client.failures.filter(({ at }) => at < move.from || at > move.to);
     process.stdout.write(
-      `${client.moves.length} move; ${client.written} writes; failed outside the gap: ${JSON.stringify(outside)}\n`,
+      `${client.moves.length} move, ${client.written} writes; besides: ${JSON.stringify([...others, ...failed])}\n`,
     );
     return {
       ...run,
@@ -92,6 +97,7 @@ async function onServers(from: string, to: string): Promise<Run> {
       'gap of a rolling restart, with all addresses': roaming.gapMs / 1000,
       'gap of a rolling restart, with one': (fixed?.gapMs ?? Number.NaN) / 1000,
       'gap of the upgrade, with one': client.gapMs / 1000,
+      'gap of its leadership move': (move.to - move.from) / 1000,
       'gap in its report': (canary.gap?.ms ?? Number.NaN) / 1000,
       'time without tolerance': no_tolerance_ms / 1000,
     };

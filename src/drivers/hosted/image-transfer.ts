@@ -12,8 +12,16 @@ import { uploadOnce } from './upload-once.js';
 export const isPublished = (file: string): boolean => /^(bin|engine)\//.test(file);
 
 const NODE = 'bin/node';
-/** Node.js inflates faster than gzip, which has the clearer errors. */
-const INFLATE = `const size = 1 << 20; fs.createReadStream("", { fd: 0, highWaterMark: size }).pipe(zlib.createGunzip({ chunkSize: size })).pipe(process.stdout)`;
+/** Programs are synced as they are written: one sync at the end would hold up the engine, whose log is on this disk. */
+const GUNZIP = 'gzip -dc | dd bs=4M iflag=fullblock oflag=dsync status=none of=';
+/** The same with Node.js, which is faster. */
+const INFLATE = `const { O_WRONLY, O_CREAT, O_TRUNC, O_DSYNC } = fs.constants;
+stream.pipeline(
+  fs.createReadStream("", { fd: 0, highWaterMark: 1 << 20 }),
+  zlib.createGunzip({ chunkSize: 4 << 20 }),
+  fs.createWriteStream(process.argv[1], { flags: O_WRONLY | O_CREAT | O_TRUNC | O_DSYNC, highWaterMark: 8 << 20 }),
+  (error) => { if (error) { console.error(error.message); process.exitCode = 1; } },
+);`;
 
 /** Sends the files that no neighbouring node has. The server verifies all. @throws QuorateError of {@link HostShell.run} */
 export async function transferImage(
@@ -42,12 +50,10 @@ export async function transferImage(
   ];
   const unpack = async ({ file, sha256, mode, compressed }: ImageFile) => {
     const [path, archive] = [quotedWord(file), archives.find((one) => one.file === file)];
-    const redirects = archive && `< ${staging.pathOf(archive)} > ${path}`;
-    const quickly = file === NODE ? '' : `./${NODE} -e '${INFLATE}' ${redirects} 2> /dev/null || `;
     const inflate = archive
-      ? `${quickly}gzip -dc ${redirects}`
-      : `printf %s ${await readFile((await compressed()).path, 'base64')} | base64 -d | gzip -dc > ${path}`;
-    return `${inflate}
+      ? `< ${staging.pathOf(archive)} ${file === NODE ? GUNZIP : `./${NODE} -e '${INFLATE}' `}`
+      : `printf %s ${await readFile((await compressed()).path, 'base64')} | base64 -d | gzip -dc > `;
+    return `${inflate}${path}
 has ${path} ${sha256} || { echo ${quotedWord(`the checksum of ${file} does not match`)} >&2; exit 1; }
 chmod ${(mode & 0o555).toString(8)} ${path}`;
   };

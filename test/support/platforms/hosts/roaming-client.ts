@@ -17,8 +17,8 @@ export class RoamingClient {
   readonly certificates = new Set<string>();
   /** The longest time between two acknowledged writes. */
   gapMs = 0;
-  /** When that time ended. */
-  gapEnd = 0;
+  /** Each such time of half a second or more. */
+  readonly gaps: { from: number; to: number }[] = [];
   written = 0;
   #running = true;
   readonly #done: Promise<void>;
@@ -43,7 +43,8 @@ export class RoamingClient {
       try {
         await this.#send('POST', 'cubbyhole/count', JSON.stringify({ value: this.written + 1 }));
         this.written += 1;
-        if (Date.now() - acknowledged > this.gapMs) [this.gapMs, this.gapEnd] = [Date.now() - acknowledged, Date.now()];
+        this.gapMs = Math.max(this.gapMs, Date.now() - acknowledged);
+        if (Date.now() - acknowledged >= 500) this.gaps.push({ from: acknowledged, to: Date.now() });
         acknowledged = Date.now();
         if (acknowledged - askedAt < LEADER_MS) continue;
         askedAt = acknowledged;
