@@ -120,11 +120,3 @@ export function installProvider(assets: string, plugins = userPlugins()): Instal
 function userPlugins(): string {
   return path.join(process.env['HOME'] || homedir(), '.terraform.d', 'plugins');
 }
-
-/**
- * Whether the provider process of a command's plan may also apply it. Not where processes cannot be followed, and not with
- * Terraform's log, which shows what a provider of its own prints.
- */
-export function providerMayApply(): boolean {
-  return process.platform === 'linux' && !process.env['TF_LOG'];
-}

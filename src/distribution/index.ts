@@ -1,3 +1,3 @@
 export { MIRROR_FIX, mirrorObstacle, obstructingFile } from './cli-configuration.js';
-export { installProvider, mirroredScript, providerMayApply, writeImpliedMirror } from './implied-mirror.js';
+export { installProvider, mirroredScript, writeImpliedMirror } from './implied-mirror.js';
 export { type ProviderPackage, providerPackage } from './provider-package.js';

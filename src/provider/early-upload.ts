@@ -1,8 +1,7 @@
-import { providerMayApply } from '../distribution/index.js';
 import { runtimeFor } from '../image/index.js';
 import { acquireBinaries } from '../operations/deploy/bake-image.js';
 import { DEPLOYING, type DeclaredImage } from '../platforms/index.js';
-import { hasPortBlock, USUAL_ARCHITECTURE } from '../schema/index.js';
+import { hasPortBlock, providerMayApply, USUAL_ARCHITECTURE } from '../schema/index.js';
 import type { Deployment } from './deployment.js';
 
 /**
@@ -10,7 +9,7 @@ import type { Deployment } from './deployment.js';
  * when the plan has observed the cluster: on a full link, nodes would seem silent.
  */
 export async function uploadEarly(provider: Deployment): Promise<void> {
-  if (process.env[DEPLOYING] !== '1' || !providerMayApply()) return;
+  if (process.env[DEPLOYING] !== '1' || !providerMayApply(process)) return;
   for (const machine of provider.run.hostedMachines.splice(0)) await uploadTo(provider, machine);
 }
 

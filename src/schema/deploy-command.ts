@@ -54,3 +54,11 @@ export const REPAIR_ONLY = 'QUORATE_REPAIR_ONLY';
 
 /** The one entry of a cluster's `drift` that keeps them from repeating the last deploy. */
 export const UNFINISHED_DEPLOY = 'it has the configuration of a deploy that did not finish';
+
+/**
+ * Whether the provider process of a command's plan may also apply it. Not where processes cannot be followed, and not with
+ * Terraform's log, which shows what a provider of its own prints.
+ */
+export function providerMayApply({ platform, env }: Pick<NodeJS.Process, 'platform' | 'env'>): boolean {
+  return platform === 'linux' && !env['TF_LOG'];
+}

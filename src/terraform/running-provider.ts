@@ -3,9 +3,9 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import { mirroredScript, providerMayApply } from '../distribution/index.js';
+import { mirroredScript } from '../distribution/index.js';
 import { passwordAccess } from '../lib/index.js';
-import { type HandOver, SERVES_PROCESS } from '../schema/index.js';
+import { type HandOver, providerMayApply, SERVES_PROCESS } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 
 const REATTACH = 'TF_REATTACH_PROVIDERS';
@@ -52,7 +52,7 @@ export class RunningProvider {
   async variablesToApply(): Promise<Readonly<Record<string, string>>> {
     const { child, script = '' } = this.#running ?? {};
     const serves = child?.exitCode === null && child.signalCode === null && existsSync(script);
-    return serves && providerMayApply() ? await this.#reattach() : {};
+    return serves && providerMayApply(process) ? await this.#reattach() : {};
   }
 
   /** From now on the provider ends with this process, and outlives the command: a closed terminal loses no state. */

@@ -18,7 +18,8 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
 
   beforeAll(async () => {
     ({ rented, servers } = await RentedServers.start('nspawn', ['one', 'two', 'three']));
-    await rented.deploy(servers, OLD);
+    rented.declare(servers, OLD);
+    await rented.lab.deploy();
   }, 900_000);
   afterAll(() => rented?.stop());
 
@@ -32,23 +33,29 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
       stopWriters: await startWriters(access, address),
       recording: new Recording(endpoint),
     });
+    // The server's side of a connection to the old node's redirect port.
+    const portOn = ({ name, address: ip }: Server) =>
+      rig.run(
+        name,
+        `bash -c 'exec 3<> /dev/tcp/${ip}/8215; ss -Htn state established dst ${ip}' | awk '$3 ~ /:82[12]5$/ { print $3 }' | cut -d : -f 2`,
+      );
+    let ports: Promise<string[]> | undefined;
     let clients: ReturnType<typeof start> | undefined;
     const onLine = (line: string) => {
-      if (/^ +verify /.test(line)) clients ??= start();
+      if (/^ +admit [a-c]-/.test(line)) clients ??= start();
+      if (line.includes(`remove ${before.leader}`)) ports ??= Promise.all(servers.map(portOn));
     };
 
     rented.declare(servers, NEW);
     const { exitCode, text } = await lab.tryDeploy({ onLine });
     if (clients === undefined) throw new Error(text);
     const { recording, stopWriters } = await clients;
-    const connects = ({ name, address: ip }: Server) =>
-      rig.run(name, `bash -c ': <> /dev/tcp/${ip}/8215' 2> /dev/null; echo $?`);
-    const [codes, writes] = await Promise.all([Promise.all(servers.map(connects)), stopWriters(), recording.stop()]);
+    const [writes] = await Promise.all([stopWriters(), recording.stop()]);
 
     expect(exitCode, text).toBe(0);
     expect(lastReport(lab).report.leaders).toEqual([before.leader, (await lab.status()).leader]);
-    expect(codes, "only the old leader's port still answers").toEqual(
-      servers.map((server) => (nodeOn(before, server).id === before.leader ? '0' : '1')),
+    expect(await ports, "only the old leader's port leads to the new node").toEqual(
+      servers.map((server) => (nodeOn(before, server).id === before.leader ? '8225' : '8215')),
     );
     expectNothingLost({ writes, old: [] });
     expect(writes.none.map(({ error }) => error)).toContain('http-307');
