@@ -56,6 +56,8 @@ describe('a supervisor', () => {
     });
     expect(names).toContain('HTTPS_PROXY=http://proxy:3128');
     expect(names.filter((line) => !/^(HOME|PATH|PWD|OLDPWD|SHLVL|_|HTTPS_PROXY)=|^$/.test(line))).toEqual([]);
+    // It is written in the background, and must not appear while the directory is deleted.
+    await until('the pid file exists', async () => existsSync(location.enginePid) || { not: false });
   });
 
   it('starts an engine that ended no sooner than its disk answers', async () => {
