@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { writePidFile } from '../../lib/pid-file.js';
 import { identityOf, type ProcessIdentity } from '../../lib/process-identity.js';
 import { terminateEngine } from '../../lib/terminate.js';
@@ -40,6 +41,7 @@ export class ChildSupervisor implements EngineSupervisor {
   private retry: NodeJS.Timeout | undefined;
   private readonly backOff = new BackOff();
   private starting: Promise<void> | undefined;
+  private recording: Promise<void> | undefined;
   private wanted = false;
   private starts = 0;
   private startSignature: string | null = null;
@@ -97,8 +99,12 @@ export class ChildSupervisor implements EngineSupervisor {
   async stop(): Promise<void> {
     this.wanted = false;
     clearTimeout(this.retry);
-    const child = this.running;
-    if (!child) return await this.stopLeftover();
+    await (this.running ? this.terminate(this.running) : this.stopLeftover());
+    // The pid file is written in the background, which never ends on a disk that hangs.
+    await Promise.race([this.recording, sleep(STOP_GRACE_MS, undefined, { ref: false })]);
+  }
+
+  private async terminate(child: ChildProcess): Promise<void> {
     const gone = once(child, 'exit');
     child.kill('SIGTERM');
     const kill = setTimeout(() => child.kill('SIGKILL'), STOP_GRACE_MS);
@@ -150,7 +156,7 @@ export class ChildSupervisor implements EngineSupervisor {
     this.starts += 1;
     this.startSignature = this.signature();
     this.running = child;
-    if (child.pid !== undefined) void this.recordPid(child.pid);
+    if (child.pid !== undefined) this.recording = this.recordPid(child.pid);
     this.log.info({ pid: child.pid, start: this.starts }, 'engine started');
     child.once('error', (error) => this.ended(child, startedAt, error.message));
     child.once('exit', (code, signal) => this.ended(child, startedAt, `code ${code}, signal ${signal}`));

@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChildSupervisor } from '../../../../src/agent/engine/child-supervisor.js';
 import {
   identityOf,
@@ -10,6 +11,7 @@ import {
   spawnDetached,
   terminateProcess,
 } from '../../../../src/lib/index.js';
+import * as pidFiles from '../../../../src/lib/pid-file.js';
 import { home } from '../../../support/agent/directory.js';
 import { silent } from '../../../support/agent/silent.js';
 import { until } from '../../../support/until.js';
@@ -56,8 +58,19 @@ describe('a supervisor', () => {
     });
     expect(names).toContain('HTTPS_PROXY=http://proxy:3128');
     expect(names.filter((line) => !/^(HOME|PATH|PWD|OLDPWD|SHLVL|_|HTTPS_PROXY)=|^$/.test(line))).toEqual([]);
-    // It is written in the background, and must not appear while the directory is deleted.
-    await until('the pid file exists', async () => existsSync(location.enginePid) || { not: false });
+  });
+
+  it('writes no file after it has stopped', async () => {
+    const { supervisor, location } = supervise(FOREVER);
+    const writes: string[] = [];
+    const slowDisk = vi.spyOn(pidFiles, 'writePidFile').mockImplementation(async (path) => {
+      writes.push(await delay(300, path));
+      return undefined as never;
+    });
+    onTestFinished(() => slowDisk.mockRestore());
+    await supervisor.start();
+    await supervisor.stop();
+    expect(writes).toEqual([location.enginePid]);
   });
 
   it('starts an engine that ended no sooner than its disk answers', async () => {
