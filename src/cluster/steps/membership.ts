@@ -1,7 +1,14 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { serialized } from '../../lib/index.js';
 import { shutOut } from '../peer-seal/give.js';
 import { activeEngine, type StepContext } from './context.js';
+
+/** A little more than the interval that nodes are configured with. */
+const AUTOPILOT_ROUND_MS = 250;
+const MOST_REQUESTS = 3;
+
+const listOf = ({ spec }: StepContext): string => `non-voters of ${spec.environment}`;
 
 /** Removes a peer. The engine also accepts unknown ids, so only the configuration tells whether the peer is gone. */
 export async function remove(
@@ -15,22 +22,35 @@ export async function remove(
 
 /** One request at a time, or OpenBao loses one. They follow each other closely, so that one autopilot round acts on all. */
 export async function promote(context: StepContext, id: string): Promise<void> {
-  const { raft } = await activeEngine(context);
-  await serialized(`non-voters of ${context.spec.environment}`, () => raft.promote(id)).catch(
+  const engine = await activeEngine(context);
+  await serialized(listOf(context), () => engine.raft.promote(id).then(() => listAs(engine, id, 'voter'))).catch(
     ifAlready(context, id, true),
   );
+}
+
+/** Runs the join of a non-voter. The next change of the list waits until autopilot has read this one. */
+export async function joinNonVoter(context: StepContext, join: () => Promise<unknown>): Promise<void> {
+  await serialized(listOf(context), async () => undefined);
+  await join();
+  const read = delay(AUTOPILOT_ROUND_MS);
+  void serialized(listOf(context), () => read);
 }
 
 export async function demote(context: StepContext, id: string): Promise<void> {
   await (await activeEngine(context)).raft.demote(id).catch(ifAlready(context, id, false));
 }
 
-/** Takes a member off the engine's list of permanent non-voters, or puts it there. Autopilot acts on that list. */
+/**
+ * Takes a member off the engine's list of permanent non-voters, or puts it there. Autopilot acts on that list. It may also
+ * reload the old list meanwhile, which the next change would store. So this asks until the engine has nothing to change.
+ */
 export async function listAs({ raft }: EngineClient, id: string, role: 'voter' | 'follower'): Promise<void> {
-  await (role === 'voter' ? raft.promote(id) : raft.demote(id)).catch((error: unknown) => {
+  try {
+    for (let asked = 0; asked < MOST_REQUESTS; asked++) await (role === 'voter' ? raft.promote(id) : raft.demote(id));
+  } catch (error) {
     const already = role === 'voter' ? 'not a non-voter' : 'already a non-voter';
     if (!(error instanceof EngineError && error.says(already))) throw error;
-  });
+  }
 }
 
 /** The engine answers "already a non-voter" and "not a non-voter" for unknown ids, too: the configuration decides. */

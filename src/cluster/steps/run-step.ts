@@ -16,7 +16,7 @@ import { activeEngine, addressOf, type Convergence, type StepContext } from './c
 import { confirmKeys, initialize } from './initialize.js';
 import { correctSettings } from './keep-settings.js';
 import { awaitSetup, restartIfHung, stepDown } from './leadership.js';
-import { demote, promote, remove } from './membership.js';
+import { demote, joinNonVoter, promote, remove } from './membership.js';
 import { awaitOpenRequests } from './open-requests.js';
 import { secure } from './secure.js';
 import { assertSecretsSaved, leads, type SecretsCheck } from './unsaved-secrets.js';
@@ -207,7 +207,9 @@ async function join(context: StepContext, id: string, leader: string, nonVoter: 
     await makeWayForConfigured(await logins.as('configure', address));
   }
   const agent = await platform.agent(id);
-  await agent.join({ leader: { id: leader, address }, non_voter: nonVoter, ...(takeovers && { takeovers }) });
+  const ask = () =>
+    agent.join({ leader: { id: leader, address }, non_voter: nonVoter, ...(takeovers && { takeovers }) });
+  await (nonVoter ? joinNonVoter(context, ask) : ask());
 }
 
 /**

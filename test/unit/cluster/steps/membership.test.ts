@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { demote, promote, remove } from '../../../../src/cluster/steps/membership.js';
+import { demote, joinNonVoter, promote, remove } from '../../../../src/cluster/steps/membership.js';
 import { reset } from '../../../../src/cluster/steps/run-step.js';
 import { prove } from '../../../../src/cluster/steps/verify-write.js';
 import { EngineError } from '../../../../src/engine/index.js';
@@ -45,15 +45,25 @@ describe('a change of membership', () => {
     await expect(change(led({ [A]: true }, error).steps, B)).rejects.toMatchObject({ status: 500 });
   });
 
-  it('sends promotions one at a time, because OpenBao loses concurrent ones', async () => {
-    const calls: string[] = [];
-    const ask = async () => {
-      calls.push('begin');
-      calls.push(await delay(5, 'end'));
+  it('loses no promotion, although autopilot reloads its list during each write', async () => {
+    let stored: string[] = [B, C];
+    let loaded = stored;
+    const ask = async (id: string) => {
+      if (!loaded.includes(id)) throw new EngineError('POST', 'x', 500, ['server is not a non-voter']);
+      const next = loaded.filter((other) => other !== id);
+      loaded = stored;
+      stored = await delay(5, next);
     };
     const steps = context({ engines: { [A]: engine(200, { raft: { promote: ask } }) } });
     await Promise.all([promote(steps, B), promote(steps, C)]);
-    expect(calls).toEqual(['begin', 'end', 'begin', 'end']);
+    expect(stored).toEqual([]);
+  });
+
+  it('lets autopilot read one non-voter before the next one joins', async () => {
+    const events: string[] = [];
+    await joinNonVoter(context(), async () => setTimeout(() => events.push('round'), 200));
+    await joinNonVoter(context(), async () => events.push('next join'));
+    expect(events).toEqual(['round', 'next join']);
   });
 
   it('that is refused for another reason is an error, whatever the configuration says', async () => {
