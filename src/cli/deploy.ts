@@ -160,6 +160,7 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
     const refusal = approved === null ? blocked : unapproved(approved, review);
+    if (refusal === null) plan.provider.accept();
     if (!options.json && ((approved === null && !options.isStep) || refusal !== null)) {
       const colour = io.interactive && !io.env['NO_COLOR'];
       io.print(wrap((await render(review, 'terminal', { colour, details: options.details })).trimEnd(), io.columns));

@@ -4,13 +4,19 @@ import { DEPLOYING, type DeclaredImage } from '../platforms/index.js';
 import { hasPortBlock, providerMayApply, USUAL_ARCHITECTURE } from '../schema/index.js';
 import type { Deployment } from './deployment.js';
 
-/**
- * Starts to upload the planned machines' programs if this process plans for `quorate deploy`, and will also apply. Called
- * when the plan has observed the cluster: on a full link, nodes would seem silent.
- */
-export async function uploadEarly(provider: Deployment): Promise<void> {
-  if (process.env[DEPLOYING] !== '1' || !providerMayApply(process)) return;
-  for (const machine of provider.run.hostedMachines.splice(0)) await uploadTo(provider, machine);
+/** That of the latest plan, if this process plans for `quorate deploy` and will also apply. */
+let planned: Deployment | undefined;
+
+/** Notes the plan for {@link uploadEarly}. */
+export function planUpload(provider: Deployment): void {
+  if (process.env[DEPLOYING] === '1' && providerMayApply(process)) planned = provider;
+}
+
+/** Starts to upload the planned machines' programs. A failure only costs time, because the apply sends what is missing. */
+export async function uploadEarly(): Promise<void> {
+  const provider = planned;
+  if (provider === undefined) return;
+  for (const machine of provider.run.hostedMachines.splice(0)) await uploadTo(provider, machine).catch(() => undefined);
 }
 
 async function uploadTo(provider: Deployment, config: Deployment['run']['hostedMachines'][number]): Promise<void> {

@@ -1,5 +1,6 @@
 import { PROVIDER, providerAttributes } from '../schema/resources/index.js';
 import { Deployment } from './deployment.js';
+import { uploadEarly } from './early-upload.js';
 import { defineProvider, guardedBy } from './framework/index.js';
 import { ownership } from './ownership.js';
 import { serveProvider } from './protocol/index.js';
@@ -42,4 +43,5 @@ void serveProvider(
       cluster,
     ].map((resource) => guardedBy(ownership, resource)),
   }),
+  uploadEarly,
 );

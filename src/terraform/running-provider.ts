@@ -55,6 +55,11 @@ export class RunningProvider {
     return serves && providerMayApply(process) ? await this.#reattach() : {};
   }
 
+  /** Says that the review has accepted the plan. The sign is a space, which the providers of earlier releases ignore. */
+  accept(): void {
+    this.#running?.child.stdin?.on('error', () => undefined).write(' ');
+  }
+
   /** From now on the provider ends with this process, and outlives the command: a closed terminal loses no state. */
   handOver(terraform: number, variables: HandOver['variables']): void {
     const message: HandOver = { terraform, variables };

@@ -16,7 +16,7 @@ const NAME = '/var/tmp/quorate-upload';
 const uploads = new Map<string, EarlyUpload>();
 
 /**
- * Sends published programs to one server while a deploy is planned and approved. They go to deleted files that an SSH
+ * Sends published programs to one server while a deploy waits for approval. They go to deleted files that an SSH
  * session holds open, so nothing can run them, and nothing is left when this process ends.
  */
 export class EarlyUpload {
@@ -82,10 +82,11 @@ exec timeout 1h cat >&3`);
   async moveTo(shell: HostShell, staging: Staging, archive: Archive): Promise<number> {
     const copy = this.#copies.get(archive.sha256);
     if (copy === undefined) return 0;
-    // After a broken connection, another process may have that ID.
-    const script = `exec < ${copy.descriptor}
-readlink /proc/$$/fd/0 | grep -q '^${NAME}'
-[ "$(stat -Lc %u /proc/$$/fd/0)" = "$(id -u)" ]
+    // After a broken connection, another process may have that ID, and opening its file could block.
+    const script = `own() { readlink $1 | grep -q '^${NAME}' && [ "$(stat -Lc %u $1)" = "$(id -u)" ]; }
+own ${copy.descriptor}
+exec < ${copy.descriptor}
+own /proc/$$/fd/0
 mkdir -p ${staging.dir}
 cat > ${staging.pathOf(archive)}
 stat -c %s ${staging.pathOf(archive)}`;

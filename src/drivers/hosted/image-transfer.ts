@@ -67,8 +67,8 @@ rm -rf ${staging.dir}
 printf %s ${quotedWord(JSON.stringify(image.manifest))} > manifest.json
 if selinuxenabled 2>/dev/null; then chcon -R -t bin_t ${program}; fi
 }`;
-  // A shell reads its input byte by byte.
-  await shell.run('store the image', 'eval "$(cat)"', Readable.from([script]));
+  // A shell reads its input byte by byte. The comment is for sudo's log.
+  await shell.run('store the image', `# unpacks ${program}\neval "$(cat)"`, Readable.from([script]));
 }
 
 /** Links the files that another node of the server has. Returns the others. */

@@ -27,11 +27,14 @@ const REFUSAL_MS = 1_000;
  * Serves a provider to the Terraform that started this process, until Terraform ends it or is gone. Started by the
  * command `quorate`, it prints its socket and serves until that ends, or the apply to which it was handed over. If
  * something else started the process, it prints what it is and exits with 1.
+ *
+ * @param onAccepted called when the command's review has accepted the plan
  */
-export async function serveProvider(service: ProviderService): Promise<void> {
+export async function serveProvider(service: ProviderService, onAccepted = (): unknown => undefined): Promise<void> {
   try {
     const command = Number(process.env[SERVES_PROCESS]);
     delete process.env[SERVES_PROCESS];
+    if (command > 0) process.stdin.once('data', onAccepted);
     await (command > 0 ? serveCommand(service, command) : serveTerraform(service, readHandshake(process.env)));
   } catch (error) {
     process.stderr.write(`${reasonOf(error)}\n`);

@@ -27,7 +27,7 @@ import {
 } from '../convergence.js';
 import { type Deployment, defineResource } from '../deployment.js';
 import { warnOfDestroyedUrls } from '../destroyed-urls.js';
-import { uploadEarly } from '../early-upload.js';
+import { planUpload } from '../early-upload.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import type { HandlerContext } from '../framework/index.js';
@@ -79,7 +79,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     warnOfOtherHolders(ctx, holders);
     await warnOfMovedReads(ctx);
     await checkFirstDeploy(ctx);
-    await uploadEarly(ctx.provider);
+    planUpload(ctx.provider);
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
   create: async (ctx) => ({ id: ctx.config.environment, ...(await apply(ctx, null)) }),

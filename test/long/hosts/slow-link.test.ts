@@ -20,26 +20,44 @@ describe.runIf(HAS_RIG)('three servers behind a slow link', { timeout }, () => {
   });
   afterAll(() => rented?.stop());
 
-  test('begin to get the image while a deploy waits for approval, and keep nothing if it is refused', async () => {
-    const { lab, rig, footprints } = rented;
+  /** The size of the largest deleted file that an upload holds open. */
+  async function largest(): Promise<number> {
     const held =
       "for file in $(find /proc/[0-9]*/fd/3 -lname '/var/tmp/quorate-upload*' 2> /dev/null); do stat -Lc %s $file; done";
-    const largest = async () => {
-      const sizes = await Promise.all(servers.map(({ name }) => rig.run(name, `${held}; true`)));
-      return Math.max(...sizes.flatMap((lines) => lines.split('\n').map(Number)));
-    };
-    rented.declare(servers, 'vault@1.21.3');
-    const typing = `{ until [ -e answer ]; do sleep 0.2; done; echo no; } | script -qec 'npx quorate deploy ${lab.environment}' /dev/null`;
+    const sizes = await Promise.all(servers.map(({ name }) => rented.rig.run(name, `${held}; true`)));
+    return Math.max(...sizes.flatMap((lines) => lines.split('\n').map(Number)));
+  }
+
+  /** Deploys on a terminal, and answers when a server has 100 MB. */
+  async function answerLate(answer: 'yes' | 'no') {
+    const { lab } = rented;
+    const typing = `{ until [ -e ${answer} ]; do sleep 0.2; done; echo ${answer}; } | script -qec 'npx quorate deploy ${lab.environment}' /dev/null`;
     const deploy = lab.run('sh', ['-c', typing]);
     try {
-      await expect.poll(largest, { timeout: 120_000, interval: 1_000 }).toBeGreaterThan(10e6);
+      await expect.poll(largest, { timeout: 120_000, interval: 1_000 }).toBeGreaterThan(100e6);
     } finally {
-      writeFileSync(join(lab.dir, 'answer'), '');
+      writeFileSync(join(lab.dir, answer), '');
     }
+    return await deploy;
+  }
 
-    expect((await deploy).text).toContain('Nothing was changed.');
+  test('begin to get the image while a deploy waits for approval, and keep nothing if it is refused', async () => {
+    const { rig, footprints } = rented;
+    rented.declare(servers, 'vault@1.21.3');
+
+    expect((await answerLate('no')).text).toContain('Nothing was changed.');
     await expect.poll(largest, { timeout: 60_000, interval: 1_000 }).toBe(0);
     for (const server of servers) expect(await footprintOf(rig, server)).toBe(footprints.get(server));
+  });
+
+  test('get nothing from a deploy that differs from the approved one', async () => {
+    const { lab, link } = rented;
+    await lab.quorate(['review', '--stack', lab.environment, '--out', 'approved.json']);
+    rented.declare(servers, 'vault@1.21.3', { maxEntrySize: 2 << 20 });
+    const earlier = link.uploadedBytes;
+
+    expect((await rented.quorate('deploy', '--approved', 'approved.json')).text).toContain('QRT-REVIEW-NOT-APPROVED');
+    expect(link.uploadedBytes - earlier).toBeLessThan(1e6);
   });
 
   test('get the image over it once, although it breaks', async () => {
@@ -88,5 +106,17 @@ describe.runIf(HAS_RIG)('three servers behind a slow link', { timeout }, () => {
   test('and the key of the seal stays', async () => {
     const keys = JSON.parse((await rented.quorate('keys status', '--json')).stdout);
     expect(keys.peer_seal).toMatchObject({ generation: 1, rotation_due: false });
+  });
+
+  test('keep what they got during the approval', async () => {
+    const { link, rig } = rented;
+    for (const { name } of servers) await rig.run(name, 'rm /usr/sbin/cat');
+    rented.declare(servers, 'vault@2.0.1');
+    const earlier = link.uploadedBytes;
+
+    const { exitCode, text } = await answerLate('yes');
+
+    expect(exitCode, text).toBe(0);
+    expect(link.uploadedBytes - earlier).toBeLessThan(await rented.compressedBytes());
   });
 });
