@@ -18,8 +18,7 @@ const QUIET_MS = 2_000;
 export async function assertSecretsSaved(context: Context): Promise<void> {
   const { access, signal, progress } = context;
   const address = await activeAddress(context);
-  const release = await releaseAt(access.platform, address);
-  if (release !== null && !engineCapabilities(release).losesVersionedSecrets) return;
+  if (!(await mayLoseSecrets(context, address))) return;
   const engine = await access.logins.as('operator', address);
   const timer = setTimeout(progress, QUIET_MS, 'reading a snapshot, to check that the next leader finds every secret');
   const { unreadable } = await engine.raft
@@ -29,13 +28,18 @@ export async function assertSecretsSaved(context: Context): Promise<void> {
   await assertSavedIn(context, { unreadable });
 }
 
-/** A check is as old as its snapshot, so one that has just ended is not repeated. Milliseconds. */
+async function mayLoseSecrets({ access }: Context, address: string): Promise<boolean> {
+  const release = await releaseAt(access.platform, address);
+  return release === null || engineCapabilities(release).losesVersionedSecrets;
+}
+
+/** A check is as old as its snapshot, so one that has just ended is not repeated for the same mounts. Milliseconds. */
 const FRESH_MS = 10_000;
 
 /** {@link assertSecretsSaved} for a rollout, whose first snapshot usually makes a second one unnecessary. */
 export class SecretsCheck {
   #stored: VersionedSecrets | undefined;
-  #checkedAt = Number.NEGATIVE_INFINITY;
+  #checked: { readonly at: number; readonly mounts: string } | undefined;
 
   /** Takes the pre-upgrade snapshot, and checks it. */
   async snapshot(context: StepContext, reason: string): Promise<void> {
@@ -46,37 +50,43 @@ export class SecretsCheck {
 
   /** Runs the check of a step-down that follows within seconds. */
   async prepare(context: StepContext): Promise<void> {
-    if (!(await this.#areAllSafe(context))) await assertSecretsSaved(context);
-    this.#checkedAt = performance.now();
+    if (!(await mayLoseSecrets(context, await activeAddress(context)))) return;
+    const { uuids, areAll } = await versionedMounts(await activeEngine(context));
+    if (areAll && uuids.every((uuid) => this.#stored?.isSafe(uuid))) return;
+    const mounts = uuids.join();
+    if (this.#checked?.mounts === mounts && performance.now() - this.#checked.at < FRESH_MS) return;
+    await assertSecretsSaved(context);
+    this.#checked = { at: performance.now(), mounts };
   }
 
   /** The check of a step-down. */
   async assertSaved(context: StepContext): Promise<void> {
-    if (performance.now() - this.#checkedAt > FRESH_MS) await this.prepare(context);
+    await this.prepare(context);
     this.forget();
   }
 
   /** For a new leader, or other data. */
   forget(): void {
     this.#stored = undefined;
-    this.#checkedAt = Number.NEGATIVE_INFINITY;
-  }
-
-  /** The operator's role cannot list the mounts of namespaces. An empty list of those is a 404. */
-  async #areAllSafe(context: StepContext): Promise<boolean> {
-    if (this.#stored === undefined) return false;
-    const engine = await activeEngine(context);
-    const namespaces = await engine.answer({ method: 'GET', path: 'sys/namespaces', query: { list: 'true' } });
-    if (namespaces.status !== 404) return false;
-    const versioned = Object.values(await engine.mounts.list()).filter(
-      ({ type, options }) => type === 'kv-v2' || (options?.['version'] ?? '1') !== '1',
-    );
-    return versioned.every(({ uuid = '' }) => this.#stored?.isSafe(uuid));
+    this.#checked = undefined;
   }
 }
 
-/** The same where a snapshot has just been taken. */
-export async function assertSavedIn(
+/** The KV version 2 mounts outside namespaces. The operator's role cannot list those inside. */
+async function versionedMounts(engine: EngineClient): Promise<{ uuids: string[]; areAll: boolean }> {
+  const [namespaces, mounts] = await Promise.all([
+    engine.answer({ method: 'GET', path: 'sys/namespaces', query: { list: 'true' } }),
+    engine.mounts.list(),
+  ]);
+  const uuids = Object.values(mounts)
+    .filter(({ type, options }) => type === 'kv-v2' || (options?.['version'] ?? '1') !== '1')
+    .map(({ uuid = '' }) => uuid);
+  // An empty list is a 404.
+  return { uuids, areAll: namespaces.status === 404 };
+}
+
+/** Refuses if this snapshot shows such secrets. */
+async function assertSavedIn(
   context: Context,
   { unreadable = [] }: { readonly unreadable?: readonly StoredEngine[] | undefined },
 ): Promise<void> {

@@ -50,8 +50,9 @@ test.each([
   expect(leader.snapshots, 'the next leader is checked again').toBe(expected + 1);
 });
 
-test('a mount that loses its salt after the first snapshot stops the step-down', async () => {
-  const { leader, steps, check } = await afterSnapshot({ a: USED });
+test.each([[USED], [[]]])('a new mount without its salt stops a prepared step-down, beside one with %j', async (a) => {
+  const { leader, steps, check } = await afterSnapshot({ a });
+  await check.prepare(steps);
   leader.mounts['b'] = ['versions/1'];
   await expect(check.assertSaved(steps)).rejects.toMatchObject({ code: 'QRT-SECRETS-UNSAVED' });
 });
