@@ -7,7 +7,7 @@ export { freeSpace } from './free-space.js';
 export { peerFingerprintIn } from './peer-fingerprint.js';
 export { generationsIn, peerKeysIn } from './peer-generations.js';
 export { isOrdinary, retained, superfluous } from './retention.js';
-export { type ArchiveInfo, readArchive, verifyArchive } from './verify/archive.js';
+export { type ArchiveInfo, type EntryListener, readArchive, verifyArchive } from './verify/archive.js';
 export { assertFits } from './verify/compatibility.js';
 export { decrypted, opensKeyring, type SealedKeys, sealedValue } from './verify/sealed-keys.js';
 export { DAMAGE_CODES } from './verify/stored.js';

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, type SnapshotManifest, sealInUse, sealKeyOf, type TakeRequest } from '../../schema/index.js';
+import type { EntryListener } from '../../snapshots/index.js';
 import { fetchCopy } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { shareSnapshot } from '../snapshots/share.js';
@@ -16,15 +17,12 @@ export const SNAPSHOT_MS = 30 * 60_000;
 const ATTEMPTS = 3;
 const PAUSE_MS = 1_000;
 
-/** Gets the storage keys, unless the snapshot arrives through object storage. */
-type KeyListener = (key: string) => void;
-
-/** Takes a {@link localSnapshot}, and stores it on the nodes too. */
+/** Takes a {@link localSnapshot}, and stores it on the nodes too. @param seen is not called if it arrives through object storage */
 export async function snapshot(
   context: StepContext,
   kind: TakeRequest['kind'],
   reason: string,
-  seen?: KeyListener,
+  seen?: EntryListener,
 ): Promise<SnapshotManifest> {
   const manifest = await localSnapshot(context, kind, reason, seen);
   await shareSnapshot(context, manifest);
@@ -36,7 +34,7 @@ export async function localSnapshot(
   context: StepContext,
   kind: TakeRequest['kind'],
   reason: string,
-  seen?: KeyListener,
+  seen?: EntryListener,
 ): Promise<SnapshotManifest> {
   return await untilIntact(context, () => take(context, kind, reason, seen));
 }
@@ -62,7 +60,7 @@ async function take(
   context: StepContext,
   kind: TakeRequest['kind'],
   reason: string,
-  seen?: KeyListener,
+  seen?: EntryListener,
 ): Promise<SnapshotManifest> {
   const { access, spec, signal } = context;
   const address = await activeAddress(context);

@@ -2,7 +2,6 @@
 import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { findKey, findKeyInShares } from '../../custody/index.js';
 import { textOf } from '../../lib/index.js';
@@ -36,13 +35,11 @@ export async function readSealedSnapshot(path: string, sealKeyFile?: string): Pr
   const another = `Specify a file from \`quorate snapshot pull\` or \`bao operator raft snapshot save\`. ${KEEP_RUNNING}`;
   if (!(await stat(path).catch(() => null))?.isFile())
     throw new QuorateError('QRT-SNAPSHOT-MISSING', `there is no file ${path}`, another);
-  const { info, keys } = await readArchive([createReadStream(path), createGunzip()], () => undefined).catch(
-    (cause: unknown) => {
-      throw hasCode(cause, 'QRT-SNAPSHOT-BROKEN')
-        ? new QuorateError(cause.code, cause.message, another, { cause })
-        : cause;
-    },
-  );
+  const { info, keys } = await readArchive(createReadStream(path)).catch((cause: unknown) => {
+    throw hasCode(cause, 'QRT-SNAPSHOT-BROKEN')
+      ? new QuorateError(cause.code, cause.message, another, { cause })
+      : cause;
+  });
   if (!info.seal || !keys.keyring)
     throw new QuorateError('QRT-SNAPSHOT-BROKEN', `${path} has no keyring, or no configuration of a seal`, another);
   if (info.unreadable.length > 0) throw incomplete(path, info.unreadable.length);

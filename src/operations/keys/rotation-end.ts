@@ -1,6 +1,5 @@
 // Reads from snapshots whether the old keys still lead to the new ones: the engine's API does not tell.
 import { setTimeout as delay } from 'node:timers/promises';
-import { createGunzip } from 'node:zlib';
 import { activeEngine, readPeerSeal, SNAPSHOT_MS, type StepContext, storedSnapshots } from '../../cluster/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError, reasonOf, type SnapshotManifest } from '../../schema/index.js';
@@ -37,7 +36,7 @@ export async function awaitUpgradeRemoved(ctx: StepContext): Promise<void> {
 async function upgradeEntry(ctx: StepContext): Promise<string | undefined> {
   const archive = await (await activeEngine(ctx)).raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal: ctx.signal });
   let found: string | undefined;
-  await readArchive([archive, createGunzip()], (key) => {
+  await readArchive(archive, (key) => {
     if (key.startsWith(UPGRADES)) found = `the storage still has ${key}`;
   });
   return found;

@@ -60,13 +60,15 @@ export async function inspectSnapshot(file: string, signal: AbortSignal): Promis
     for (const [what, pattern] of missing) if (pattern.test(key)) missing.delete(what);
     if (TELLING.test(key)) names.push(key);
   };
-  const { info, meta, bytes } = await readArchive(unpacking(file, layers, signal), seen).catch((error: unknown) => {
-    signal.throwIfAborted();
-    if (!(error instanceof QuorateError)) throw error;
-    const fix =
-      'Take it again, from the active node. A snapshot of Consul has no SHA256SUMS.sealed: copy that storage to Raft first, with `vault operator migrate`.';
-    throw new QuorateError(error.code, error.message, fix, { cause: error });
-  });
+  const { info, meta, bytes } = await readArchive(createReadStream(file, { signal }), seen, layers).catch(
+    (error: unknown) => {
+      signal.throwIfAborted();
+      if (!(error instanceof QuorateError)) throw error;
+      const fix =
+        'Take it again, from the active node. A snapshot of Consul has no SHA256SUMS.sealed: copy that storage to Raft first, with `vault operator migrate`.';
+      throw new QuorateError(error.code, error.message, fix, { cause: error });
+    },
+  );
   const { index, seal } = info;
   if (seal === null) throw refusal(`${file} has no configuration of a seal`, NOT_RAFT);
   const members = metaDocument.safeParse(meta).data?.Configuration.Servers.map(({ Address }) => Address) ?? [];
@@ -130,10 +132,6 @@ export function headerIn(beginning: Buffer): Pick<ForeignSnapshot, 'layers' | 't
   throw new Error(beginning.length === 0 ? 'it is empty' : 'it is not a tar archive, gzipped or plain');
 }
 
-function unpacking(file: string, layers: number, signal: AbortSignal) {
-  return [createReadStream(file, { signal }), ...Array.from({ length: layers }, () => createGunzip())];
-}
-
 /**
  * The snapshot as an engine takes it.
  *
@@ -144,7 +142,7 @@ export function archiveOf({ file, layers }: ForeignSnapshot, audit: boolean, sig
   const packed = createGzip({ level: 1 });
   const failed = (error: Error | null) => error && packed.destroy(error);
   const plain = new PassThrough();
-  piped([...unpacking(file, layers, signal), plain], failed);
+  piped([createReadStream(file, { signal }), ...Array.from({ length: layers }, () => createGunzip()), plain], failed);
   piped(audit ? plain : withoutAudit(plain), packed, failed);
   return packed;
 }

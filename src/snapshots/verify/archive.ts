@@ -49,7 +49,7 @@ export async function* inBatches(source: Readable): AsyncGenerator<Buffer> {
   pipeline(source, buffer).catch(() => undefined);
   for await (const batch of buffer as AsyncIterable<Buffer>) {
     yield batch;
-    if (buffer.readableLength < BATCH_BYTES / 2 && !buffer.writableEnded) await delay(BATCH_MS);
+    if (batch.length + buffer.readableLength < BATCH_BYTES / 2 && !buffer.writableEnded) await delay(BATCH_MS);
   }
 }
 
@@ -59,25 +59,21 @@ export async function* inBatches(source: Readable): AsyncGenerator<Buffer> {
  *
  * @throws QuorateError `QRT-SNAPSHOT-BROKEN` with what is wrong.
  */
-export async function verifyArchive(source: Readable, seen: EntryListener = () => undefined): Promise<ArchiveInfo> {
-  const batches = Readable.from(inBatches(source), { objectMode: false });
-  try {
-    return (await readArchive([batches, createGunzip({ chunkSize: BATCH_BYTES })], seen)).info;
-  } finally {
-    source.destroy();
-  }
+export async function verifyArchive(source: Readable, seen?: EntryListener): Promise<ArchiveInfo> {
+  return (await readArchive(source, seen)).info;
 }
 
 /**
  * {@link verifyArchive} for those who want to know more.
  *
- * @param streams lead to the plain tar archive when they are piped into each other
  * @param seen called with the name and the bytes of every entry of the storage
+ * @param layers how many times it was compressed. @default 1
  * @returns also its `meta.json`, the size of its storage in bytes, and its encrypted keys
  */
 export async function readArchive(
-  streams: readonly (Readable | NodeJS.ReadWriteStream)[],
-  seen: EntryListener,
+  source: Readable,
+  seen?: EntryListener,
+  layers = 1,
 ): Promise<{
   readonly info: ArchiveInfo;
   readonly meta: unknown;
@@ -90,7 +86,7 @@ export async function readArchive(
   const secrets = new VersionedSecrets();
   const storage = generationScan((key, size, head) => {
     secrets.note(key);
-    seen(key, size, head);
+    seen?.(key, size, head);
   });
   const tar = extract();
   const read = (async () => {
@@ -107,10 +103,14 @@ export async function readArchive(
       texts.set(entry.header.name, Buffer.concat(kept).toString('utf8'));
     }
   })();
+  const batches = Readable.from(inBatches(source), { objectMode: false });
+  const inflating = Array.from({ length: layers }, () => createGunzip({ chunkSize: BATCH_BYTES }));
   try {
-    await Promise.all([pipeline([...streams, tar]), read]);
+    await Promise.all([pipeline([batches, ...inflating, tar]), read]);
   } catch (error) {
     throw broken(`it cannot be read to its end: ${reasonOf(error)}`, error);
+  } finally {
+    source.destroy();
   }
   const info = {
     ...judge(sums, texts),

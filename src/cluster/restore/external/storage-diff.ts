@@ -1,7 +1,6 @@
 // A snapshot has the keys of its storage entries in plaintext, and every write encrypts the value with a new nonce. So
 // two snapshots show which entries were written in between, without the seal and without reading a secret.
 import { addAbortSignal, type Readable } from 'node:stream';
-import { createGunzip } from 'node:zlib';
 import { readArchive } from '../../../snapshots/index.js';
 import type { LocatedMount } from '../../mounts.js';
 
@@ -37,7 +36,7 @@ export async function diffStorage(
   /** From storage prefix to path. */
   const namespaces = new Map([['', '']]);
   const scan = async (source: ArchiveSource, found: (name: string, fingerprint: string) => void) =>
-    await readArchive([addAbortSignal(signal, await source(signal)), createGunzip()], (name, _, head) => {
+    await readArchive(addAbortSignal(signal, await source(signal)), (name, _, head) => {
       const [, prefix = '', id = '', key = '', lease] = ENTRY.exec(name) ?? [];
       const mount = byId.get(id);
       if (mount) namespaces.set(prefix, mount.namespace);

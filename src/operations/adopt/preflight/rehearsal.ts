@@ -5,7 +5,6 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { createGunzip } from 'node:zlib';
 import { findKey } from '../../../custody/index.js';
 import type { HostShell } from '../../../drivers/index.js';
 import { type EngineClient, releaseName } from '../../../engine/index.js';
@@ -83,7 +82,7 @@ export async function rehearseTakeover(request: RehearsalRequest): Promise<strin
 }
 
 async function assertShares(file: string, shares: readonly string[]): Promise<void> {
-  const { keys } = await readArchive([createReadStream(file), createGunzip()], () => undefined);
+  const { keys } = await readArchive(createReadStream(file));
   const hex = shares.map((share) =>
     /^[\da-f]{64,}$/i.test(share) ? share : Buffer.from(share, 'base64').toString('hex'),
   );
