@@ -16,7 +16,8 @@ import { missingStore, outdatedStore, readIdentity } from '../../state/index.js'
 import { type HostAddresses, type HostedRequest, type Hosting, noMachine } from '../client.js';
 import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
-import { imageFileOf, prepareContainer, prepareServices } from './install.js';
+import { imageFileOf } from './compressed.js';
+import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { assertServerCertificate } from './server-certificate.js';
 import { isAbsent, type Servers } from './servers.js';

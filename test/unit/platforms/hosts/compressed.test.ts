@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { hexSha256, sha256Of } from '../../../../src/lib/index.js';
-import { imageFileOf } from '../../../../src/platforms/hosts/install.js';
+import { imageFileOf } from '../../../../src/platforms/hosts/compressed.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 async function program() {
