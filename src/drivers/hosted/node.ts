@@ -133,8 +133,10 @@ else echo gone; fi`;
     const script = `${LOCK}
 cd /etc/systemd/system
 if [ -e ${name}.service ]; then
+  # A former leader sleeps for ten seconds before it exits.
+  timeout 1.5 systemctl stop ${name}.service || systemctl kill --signal=KILL ${name}-engine.service 2>/dev/null || true
   systemctl stop ${name}.service
-  systemctl --quiet disable ${name}.service
+  systemctl --quiet --no-reload disable ${name}.service
   systemctl reset-failed '${name}*' 2>/dev/null || true
 fi
 rm -f ${name}.service ${name}-* ${exemptionOf(name)}

@@ -158,6 +158,8 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     const { root, runtime } = this.#layout;
     const [table, set] = [`inet ${this.#unit}`, `redirects_${Date.now()}`];
     const script = `cd ${runtime}
+exec 9< .
+flock 9
 cat > redirects <<END
 add set ${table} ${set} { type inet_service; flags timeout; elements = { ${listenerOf(from, 'redirected').port} timeout 2m } }
 add rule ${table} endpoint meta nfproto ipv4 fib daddr type local tcp dport @${set} dnat ip to ${hostPortOf(to, 'redirected')}
