@@ -8,7 +8,7 @@ import type { HostShell } from './shell.js';
 import type { Archive, ImageFile, Staging } from './staging.js';
 
 /** How long servers wait for the other planned ones, which may have failed. */
-const GATHER_MS = 15_000;
+const GATHER_MS = 30_000;
 const LEAST_FREE_KB = 1 << 20;
 const NAME = '/var/tmp/quorate-upload';
 
@@ -45,11 +45,12 @@ export class EarlyUpload {
   static async arrive(environment: string, server: string): Promise<EarlyUpload | undefined> {
     const upload = uploads.get(environment);
     if (upload === undefined || !upload.#awaited.delete(server)) return undefined;
+    // On a full link, the others could take longer than this one waits.
+    upload.#isOver = true;
+    for (const { input } of upload.#copies.values()) input.destroy();
     const { signal } = upload.#gathered;
     if (upload.#awaited.size > 0) await delay(GATHER_MS, undefined, { signal }).catch(() => undefined);
     upload.#gathered.abort();
-    upload.#isOver = true;
-    for (const { input } of upload.#copies.values()) input.destroy();
     if (server === upload.server) return upload;
     await yieldTurn();
     return undefined;
