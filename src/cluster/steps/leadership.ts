@@ -1,4 +1,5 @@
 // Takes leadership from a node, and ends engines that hang with it (decision 056).
+import { setTimeout as delay } from 'node:timers/promises';
 import { type EngineClient, EngineError, EngineUnreachable, HANDOVER_MS, ResponsiveTime } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, reasonOf, slownessOf } from '../../schema/index.js';
@@ -68,6 +69,8 @@ export async function stepDown(context: StepContext, id: string, redirectsTo?: s
 /** Waits until a node is active, or its setup should have ended. Unlike an observation, this asks nobody for the leader. */
 export async function awaitSetup(context: StepContext): Promise<void> {
   const within = { deadlineMs: SETUP_MS.to, intervalMs: 200, signal: context.signal };
+  // The election has only just begun, and needs the processors.
+  await delay(within.intervalMs);
   await waitUntil(() => activeAddress(context).catch(() => undefined), within);
 }
 
