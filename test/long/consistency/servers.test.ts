@@ -10,7 +10,10 @@ import { nodeOn, RentedServers } from '../../support/platforms/hosts/rented.js';
 import type { Server } from '../../support/platforms/hosts/servers.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
-const [OLD, NEW] = ENGINE.name === 'vault' ? ['vault@1.21.3', 'vault@1.21.4'] : ['openbao@2.7.1', 'openbao@2.7.2'];
+const [OLD, NEW, NEWER] =
+  ENGINE.name === 'vault'
+    ? ['vault@1.21.3', 'vault@1.21.4', 'vault@2.0.1']
+    : ['openbao@2.6.2', 'openbao@2.7.1', 'openbao@2.7.2'];
 
 describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once', { timeout: 900_000 }, () => {
   let rented: RentedServers;
@@ -23,8 +26,9 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
   }, 900_000);
   afterAll(() => rented?.stop());
 
-  test('keeps requests linearizable, and fails no write of a Go client that is redirected to it', async () => {
-    const { lab, access, rig } = rented;
+  /** Deploys while clients write at the first server, and expects that their history is linearizable and complete. */
+  async function deployUnderLoad<T>(atRemovalOfLeader: () => Promise<T>) {
+    const { lab, access } = rented;
     const [{ address }] = servers as [Server];
     const before = await lab.status();
     await access.prepareMount(address);
@@ -33,34 +37,56 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
       stopWriters: await startWriters(access, address),
       recording: new Recording(endpoint),
     });
-    // The server's side of a connection to the old node's redirect port.
-    const portOn = ({ name, address: ip }: Server) =>
-      rig.run(
-        name,
-        `bash -c 'exec 3<> /dev/tcp/${ip}/8215; ss -Htn state established dst ${ip}' | awk '$3 ~ /:82[12]5$/ { print $3 }' | cut -d : -f 2`,
-      );
-    let ports: Promise<string[]> | undefined;
+    let found: Promise<T> | undefined;
     let clients: ReturnType<typeof start> | undefined;
     const onLine = (line: string) => {
       if (/^ +admit [a-c]-/.test(line)) clients ??= start();
-      if (line.includes(`remove ${before.leader}`)) ports ??= Promise.all(servers.map(portOn));
+      if (line.includes(`remove ${before.leader}`)) found ??= atRemovalOfLeader();
     };
 
-    rented.declare(servers, NEW);
     const { exitCode, text } = await lab.tryDeploy({ onLine });
     if (clients === undefined) throw new Error(text);
     const { recording, stopWriters } = await clients;
     const [writes] = await Promise.all([stopWriters(), recording.stop()]);
 
     expect(exitCode, text).toBe(0);
-    expect(lastReport(lab).report.leaders).toEqual([before.leader, (await lab.status()).leader]);
-    expect(await ports, "only the old leader's port leads to the new node").toEqual(
-      servers.map((server) => (nodeOn(before, server).id === before.leader ? '8225' : '8215')),
-    );
     expectNothingLost({ writes, old: [] });
-    expect(writes.none.map(({ error }) => error)).toContain('http-307');
-    expect(writes.go.filter(({ ok }) => !ok)).toEqual([]);
     expect(recording.writes).toBeGreaterThan(100);
     expect(await checkHistory(recording.history)).toEqual({ result: 'Ok' });
+    return { before, after: await lab.status(), writes, found: await found };
+  }
+
+  test('keeps requests linearizable, and fails no write of a Go client that is redirected to it', async () => {
+    // The server's side of a connection to the old node's redirect port.
+    const portOn = ({ name, address: ip }: Server) =>
+      rented.rig.run(
+        name,
+        `bash -c 'exec 3<> /dev/tcp/${ip}/8215; ss -Htn state established dst ${ip}' | awk '$3 ~ /:82[12]5$/ { print $3 }' | cut -d : -f 2`,
+      );
+    rented.declare(servers, NEW);
+
+    const { before, after, writes, found } = await deployUnderLoad(() => Promise.all(servers.map(portOn)));
+
+    expect(lastReport(rented.lab).report.leaders).toEqual([before.leader, after.leader]);
+    expect(found, "only the old leader's port leads to the new node").toEqual(
+      servers.map((server) => (nodeOn(before, server).id === before.leader ? '8225' : '8215')),
+    );
+    expect(writes.none.map(({ error }) => error)).toContain('http-307');
+    expect(writes.go.filter(({ ok }) => !ok)).toEqual([]);
+  });
+
+  test('loses nothing if both engines of that server are killed then', async () => {
+    const status = await rented.lab.status();
+    const { name } = servers.find((server) => nodeOn(status, server).id === status.leader) as Server;
+    const engines = "'quorate-*-engine.service'";
+    rented.declare(servers, NEWER);
+
+    const { before, after, found } = await deployUnderLoad(() =>
+      rented.rig.run(name, `systemctl is-active ${engines}; systemctl kill --signal KILL ${engines}`),
+    );
+
+    expect(found).toMatch(/^active$/m);
+    expect(after.healthy).toBe(true);
+    expect(after.nodes.map(({ id }) => id)).not.toContain(before.leader);
   });
 });
