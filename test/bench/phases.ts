@@ -64,18 +64,29 @@ export const UPGRADE: readonly Phase[] = [
   { name: 'destruction', end: /$^/ },
 ];
 
+/** Phases of a first `quorate deploy`. */
+export const FIRST_DEPLOY: readonly Phase[] = [
+  { name: 'plan', end: /^fingerprint / },
+  { name: 'image and machines', end: /^create quorate_cluster/ },
+  { name: 'bootstrap', end: /$^/ },
+];
+
 /** Seconds that a processor has been idle, on average. */
 export const idleSeconds = (): number =>
   cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0) / 1000;
 
 /** Deploys. Returns its duration, that of each phase, and for how long the processors were idle. */
 export async function profiledDeploy(lab: Lab, name: string, phases: readonly Phase[], variables = {}): Promise<Run> {
-  const [began, idle, { line, ended }] = [performance.now(), idleSeconds(), follow(phases)];
-  const { exitCode, text } = await lab.tryDeploy({ variables, onLine: line });
-  if (exitCode !== 0) throw new Error(text);
-  return {
-    [name]: (performance.now() - began) / 1000,
-    [`${name}: idle`]: idleSeconds() - idle,
-    ...Object.fromEntries(ended().map((seconds, at) => [`${name}: ${phases[at]?.name}`, seconds])),
+  const clocks = { '': follow(phases), ', idle': follow(phases, () => idleSeconds() * 1000) };
+  const onLine = (line: string) => {
+    for (const clock of Object.values(clocks)) clock.line(line);
   };
+  const { exitCode, text } = await lab.tryDeploy({ variables, onLine });
+  if (exitCode !== 0) throw new Error(text);
+  return Object.fromEntries(
+    Object.entries(clocks).flatMap(([kind, { ended }]) => [
+      [`${name}${kind}`, ended().reduce((sum, seconds) => sum + seconds)],
+      ...ended().map((seconds, at) => [`${name}: ${phases[at]?.name}${kind}`, seconds]),
+    ]),
+  );
 }

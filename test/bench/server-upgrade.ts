@@ -9,7 +9,7 @@ import type { Server } from '../support/platforms/hosts/servers.js';
 import { until } from '../support/until.js';
 import { SETTLED_MS } from './command.js';
 import { type Figure, figuresOf, type Run } from './measure.js';
-import { profiledDeploy, UPGRADE } from './phases.js';
+import { FIRST_DEPLOY, profiledDeploy, UPGRADE } from './phases.js';
 
 const BARE = 'gap of a bare step-down';
 const LAB = "a lab's upgrade";
@@ -37,7 +37,7 @@ async function inLab(from: string, to: string): Promise<Run> {
   const lab = Lab.create({ label: 'bench', variables });
   const access = new LabAccess(lab);
   try {
-    const run = await profiledDeploy(lab, "a lab's first deploy", []);
+    const run = await profiledDeploy(lab, "a lab's first deploy", FIRST_DEPLOY);
     await delay(SETTLED_MS);
     await withClients(access, [[await access.balancer()]], async () =>
       Object.assign(run, await profiledDeploy(lab, LAB, UPGRADE, { QUORATE_LAB_ENGINE: to })),
@@ -61,7 +61,7 @@ async function onServers(from: string, to: string): Promise<Run> {
   };
   try {
     rented.declare(servers, from, { performanceMultiplier: 1 });
-    const run = await profiledDeploy(lab, 'first deploy', []);
+    const run = await profiledDeploy(lab, 'first deploy', FIRST_DEPLOY);
 
     const [standby] = (await leaderLast(0)).addresses;
     const stepDown = async () => (await access.admin(standby)).stepDown().then(() => delay(4_000));
@@ -87,7 +87,9 @@ async function onServers(from: string, to: string): Promise<Run> {
     const others = client.gaps
       .filter((gap) => gap !== move)
       .map(({ from, to }) => `${to - from} ms at ${from - moved} ms`);
-    const failed = client.failures.filter(({ at }) => at < move.from || at > move.to);
+    const failed = client.failures
+      .filter(({ at }) => at < move.from || at > move.to)
+      .map(({ at, reason }) => `${reason} at ${at - moved} ms`);
     process.stdout.write(
       `${client.moves.length} move, ${client.written} writes; besides: ${JSON.stringify([...others, ...failed])}\n`,
     );

@@ -75,11 +75,14 @@ export class RoamingClient {
   }
 
   async #connect(): Promise<Socket> {
+    const reasons: string[] = [];
     for (const address of this.addresses) {
       const socket = connect(8200, address);
-      if (await once(socket, 'connect', { signal: AbortSignal.timeout(300) }).catch(() => null)) return socket;
+      // Only another address is a reason to give up early.
+      const signal = AbortSignal.timeout(this.addresses.length > 1 ? 300 : 3_000);
+      if (await once(socket, 'connect', { signal }).catch((error) => void reasons.push(error.code))) return socket;
       socket.destroy();
     }
-    throw new Error('no server accepts connections');
+    throw new Error(`no server accepts connections: ${reasons}`);
   }
 }
