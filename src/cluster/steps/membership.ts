@@ -2,10 +2,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { serialized } from '../../lib/index.js';
 import { shutOut } from '../peer-seal/give.js';
+import { AUTOPILOT_INTERVAL_MS } from '../spec/runtime.js';
 import { activeEngine, type StepContext } from './context.js';
 
 /** A little more than the interval that nodes are configured with. */
-const AUTOPILOT_ROUND_MS = 250;
+const AUTOPILOT_ROUND_MS = AUTOPILOT_INTERVAL_MS + 50;
 const MOST_REQUESTS = 3;
 
 const listOf = ({ spec }: StepContext): string => `non-voters of ${spec.environment}`;

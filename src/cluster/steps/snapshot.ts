@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, type SnapshotManifest, sealInUse, sealKeyOf, type TakeRequest } from '../../schema/index.js';
-import type { EntryListener } from '../../snapshots/index.js';
-import { fetchCopy } from '../../snapshots/index.js';
+import { type EntryListener, fetchCopy } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { shareSnapshot } from '../snapshots/share.js';
 import { throughStorage } from '../snapshots/through-storage.js';
