@@ -78,8 +78,7 @@ export class RoamingClient {
     const reasons: string[] = [];
     for (const address of this.addresses) {
       const socket = connect(8200, address);
-      // Only another address is a reason to give up early.
-      const signal = AbortSignal.timeout(this.addresses.length > 1 ? 300 : 3_000);
+      const signal = AbortSignal.timeout(300);
       if (await once(socket, 'connect', { signal }).catch((error) => void reasons.push(error.code))) return socket;
       socket.destroy();
     }
