@@ -32,7 +32,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 5: d80e3455f9eaa0ee86b980e2add9323a562d617f0237d6e000e5a46b4ebac190"`,
+    `"revision 5: fc9918035ca7d74915ac9ba70a640f9a82043a9c47f6b561c9a733f7a7a4cb63"`,
   );
 });
 

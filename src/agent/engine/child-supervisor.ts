@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writePidFile } from '../../lib/pid-file.js';
 import { identityOf, type ProcessIdentity } from '../../lib/process-identity.js';
@@ -156,17 +157,20 @@ export class ChildSupervisor implements EngineSupervisor {
     this.starts += 1;
     this.startSignature = this.signature();
     this.running = child;
-    if (child.pid !== undefined) this.recording = this.recordPid(child.pid);
+    if (child.pid !== undefined) this.recording = this.recordPid(child.pid, this.recording);
     this.log.info({ pid: child.pid, start: this.starts }, 'engine started');
     child.once('error', (error) => this.ended(child, startedAt, error.message));
     child.once('exit', (code, signal) => this.ended(child, startedAt, `code ${code}, signal ${signal}`));
   }
 
   /** A failure is only logged: if the engine has already exited, it needs no pid file. */
-  private async recordPid(pid: number): Promise<void> {
+  private async recordPid(pid: number, previous: Promise<void> | undefined): Promise<void> {
     try {
       this.identity = await identityOf(pid);
+      // On a slow disk, a write can outlast its engine. It must neither replace the next engine's file, nor remain.
+      await previous;
       await writePidFile(this.home.enginePid, pid);
+      if (this.pid !== pid) await rm(this.home.enginePid, { force: true });
     } catch (error) {
       this.log.warn({ reason: reasonOf(error) }, 'no pid file');
     }

@@ -1,8 +1,10 @@
+import { EventEmitter, once } from 'node:events';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChildSupervisor } from '../../../../src/agent/engine/child-supervisor.js';
+import * as atomicFile from '../../../../src/lib/atomic-file.js';
 import {
   identityOf,
   isAlive,
@@ -11,7 +13,7 @@ import {
   spawnDetached,
   terminateProcess,
 } from '../../../../src/lib/index.js';
-import * as pidFiles from '../../../../src/lib/pid-file.js';
+import { readPidFile } from '../../../../src/lib/pid-file.js';
 import { home } from '../../../support/agent/directory.js';
 import { silent } from '../../../support/agent/silent.js';
 import { until } from '../../../support/until.js';
@@ -30,6 +32,21 @@ function supervise(script: string, mayStart?: () => boolean) {
     return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n').length : 0;
   };
   return { supervisor, location, runs };
+}
+
+/** A slow disk: the next file is written only after `release`. */
+function holdNextWrite() {
+  const { writeFileAtomically } = atomicFile;
+  const disk = new EventEmitter();
+  const written: string[] = [];
+  const spy = vi.spyOn(atomicFile, 'writeFileAtomically').mockImplementationOnce(async (path, content) => {
+    disk.emit('begun');
+    await once(disk, 'release');
+    await writeFileAtomically(path, content);
+    written.push(path);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return { written, begun: once(disk, 'begun'), release: () => disk.emit('release') };
 }
 
 const FOREVER = 'exec tail -f /dev/null';
@@ -60,17 +77,33 @@ describe('a supervisor', () => {
     expect(names.filter((line) => !/^(HOME|PATH|PWD|OLDPWD|SHLVL|_|HTTPS_PROXY)=|^$/.test(line))).toEqual([]);
   });
 
-  it('writes no file after it has stopped', async () => {
+  it('leaves no pid file if the engine ends while that is being written', async () => {
     const { supervisor, location } = supervise(FOREVER);
-    const writes: string[] = [];
-    const slowDisk = vi.spyOn(pidFiles, 'writePidFile').mockImplementation(async (path) => {
-      writes.push(await delay(300, path));
-      return undefined as never;
-    });
-    onTestFinished(() => slowDisk.mockRestore());
+    const write = holdNextWrite();
     await supervisor.start();
-    await supervisor.stop();
-    expect(writes).toEqual([location.enginePid]);
+    await write.begun;
+    const stopped = supervisor.stop();
+    await expect.poll(() => supervisor.pid, { timeout: 20_000 }).toBe(null);
+    write.release();
+    await stopped;
+    expect(write.written).toEqual([location.enginePid]);
+    expect(existsSync(location.enginePid)).toBe(false);
+  });
+
+  it('keeps the pid file of the next engine if the write for the last one is late', async () => {
+    const { supervisor, location, runs } = supervise(FOREVER);
+    const write = holdNextWrite();
+    await supervisor.start();
+    await write.begun;
+    await running(runs, 1);
+    await terminateProcess(processIdentity.parse(supervisor.child), { graceMs: 0 });
+    await running(runs, 2);
+    await delay(200);
+    write.release();
+    await expect.poll(() => write.written, { timeout: 20_000 }).toHaveLength(1);
+    await expect
+      .poll(() => readPidFile(location.enginePid), { timeout: 20_000 })
+      .toMatchObject({ pid: supervisor.pid });
   });
 
   it('starts an engine that ended no sooner than its disk answers', async () => {
