@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentClient } from '../../channel/index.js';
-import { addressOf, awaitOpenRequests, type JoiningRecord, STEP_DOWN_SLEEP } from '../../cluster/index.js';
+import { addressOf, awaitOpenRequests, type JoiningRecord, listAs, STEP_DOWN_SLEEP } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { type JoinRequest, nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
@@ -150,7 +150,7 @@ export async function giveVotes(ctx: RunContext, adoption: AdoptionContext, node
   }
   // One at a time: OpenBao can lose one of two promotions that are in progress at the same time.
   for (const node of nodes) {
-    if (!members.some(({ id, voter }) => id === node && voter)) await engine.raft.promote(node);
+    if (!members.some(({ id, voter }) => id === node && voter)) await listAs(engine, node, 'voter');
     await awaitVotes(ctx, adoption, [node]);
   }
 }
