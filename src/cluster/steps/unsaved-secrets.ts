@@ -1,7 +1,7 @@
 import { type EngineClient, engineCapabilities } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type StoredEngine, VersionedSecrets, verifyArchive } from '../../snapshots/index.js';
-import { activeAddress, activeEngine, releaseAt, type StepContext } from './context.js';
+import { activeAddress, releaseAt, type StepContext } from './context.js';
 import { SNAPSHOT_MS, snapshot } from './snapshot.js';
 
 type Context = Pick<StepContext, 'access' | 'spec' | 'signal' | 'progress'>;
@@ -16,10 +16,12 @@ const QUIET_MS = 2_000;
  * @throws QuorateError `QRT-SECRETS-UNSAVED`
  */
 export async function assertSecretsSaved(context: Context): Promise<void> {
-  const { access, signal, progress } = context;
-  const address = await activeAddress(context);
-  if (!(await mayLoseSecrets(context, address))) return;
-  const engine = await access.logins.as('operator', address);
+  const engine = await leaderAtRisk(context);
+  if (engine !== null) await assertSavedBy(context, engine);
+}
+
+async function assertSavedBy(context: Context, engine: EngineClient): Promise<void> {
+  const { signal, progress } = context;
   const timer = setTimeout(progress, QUIET_MS, 'reading a snapshot, to check that the next leader finds every secret');
   const { unreadable } = await engine.raft
     .snapshot({ deadlineMs: SNAPSHOT_MS, signal })
@@ -28,9 +30,12 @@ export async function assertSecretsSaved(context: Context): Promise<void> {
   await assertSavedIn(context, { unreadable });
 }
 
-async function mayLoseSecrets({ access }: Context, address: string): Promise<boolean> {
-  const release = await releaseAt(access.platform, address);
-  return release === null || engineCapabilities(release).losesVersionedSecrets;
+/** The leader's client; null if its engine cannot lose secrets in this way. */
+async function leaderAtRisk(context: Context): Promise<EngineClient | null> {
+  const address = await activeAddress(context);
+  const release = await releaseAt(context.access.platform, address);
+  if (release !== null && !engineCapabilities(release).losesVersionedSecrets) return null;
+  return await context.access.logins.as('operator', address);
 }
 
 /** A check is as old as its snapshot, so one that has just ended is not repeated for the same mounts. Milliseconds. */
@@ -50,12 +55,13 @@ export class SecretsCheck {
 
   /** Runs the check of a step-down that follows within seconds. */
   async prepare(context: StepContext): Promise<void> {
-    if (!(await mayLoseSecrets(context, await activeAddress(context)))) return;
-    const { uuids, areAll } = await versionedMounts(await activeEngine(context));
+    const engine = await leaderAtRisk(context);
+    if (engine === null) return;
+    const { uuids, areAll } = await versionedMounts(engine);
     if (areAll && uuids.every((uuid) => this.#stored?.isSafe(uuid))) return;
     const mounts = uuids.join();
     if (this.#checked?.mounts === mounts && performance.now() - this.#checked.at < FRESH_MS) return;
-    await assertSecretsSaved(context);
+    await assertSavedBy(context, engine);
     this.#checked = { at: performance.now(), mounts };
   }
 

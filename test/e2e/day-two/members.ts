@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { EngineError } from '../../../src/engine/index.js';
 import { OperationLock } from '../../../src/state/index.js';
 import { CountingClient, whileCounting } from '../../support/labs/counting-client.js';
 import { ENGINE } from '../../support/labs/engine.js';
@@ -8,6 +7,7 @@ import type { Outcome } from '../../support/labs/lab.js';
 import { leaderAndFollower } from '../../support/labs/lab-access.js';
 import { loseMachine } from '../../support/labs/machines.js';
 import type { SharedLab } from '../../support/labs/shared-lab.js';
+import { mountWithoutSalt } from '../../support/labs/unsaved-secrets.js';
 import { until } from '../../support/until.js';
 
 const json = (outcome: Outcome): unknown => JSON.parse(outcome.stdout);
@@ -43,13 +43,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
     test.runIf(ENGINE.name === 'openbao')(
       'leadership stays where alone secrets can be read, until they are rescued',
       async () => {
-        const client = await atLeader();
-        await client.mounts.enable('team', { type: 'kv', options: { version: '2' } });
-        const team = client.kv2('team');
-        await until('the first write is refused as too large', async () => {
-          const answer = await team.put('keystore', { file: 'x'.repeat(1_100_000) }).catch((error: unknown) => error);
-          return (answer instanceof EngineError && answer.says('too large')) || { not: answer };
-        });
+        const team = await mountWithoutSalt(await atLeader(), 'team');
         await team.put('app/db', { password: 'first' });
         await team.put('app/db', { password: 'second' });
         const { leader } = await lab.status();

@@ -4,13 +4,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { RunningDeploy } from '../../support/crash/running-deploy.js';
 import { ENGINE, NEW, OLD } from '../../support/labs/engine.js';
+import { stackWithHook } from '../../support/labs/hook.js';
 import { Lab, type Outcome } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 
-/** Records its environment, waits for the file `verdict`, and ends with the exit code in that file. */
-const HOOK = 'env > hook-saw; touch hook-asks; while [ ! -e verdict ]; do sleep 0.1; done; exit $(cat verdict)';
-
-const lab = Lab.create({ label: 'rollback', variables: OLD, main: stack });
+const lab = Lab.create({ label: 'rollback', variables: OLD, main: stackWithHook });
 const access = new LabAccess(lab);
 let before: StatusReport;
 
@@ -25,24 +23,6 @@ afterAll(async () => {
   await access.close();
   await lab.remove();
 });
-
-function stack(environment: string): string {
-  return [
-    "import { App, LocalBackend, TerraformStack } from 'cdktf';",
-    "import { Engine, HaCluster, Platform } from '../src/constructs/index.js';",
-    'const app = new App();',
-    `const stack = new TerraformStack(app, '${environment}');`,
-    `new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });`,
-    "new HaCluster(stack, 'vault', {",
-    "  engine: Engine.parse(process.env['QUORATE_LAB_ENGINE'] ?? ''),",
-    "  platform: Platform.local({ machines: process.env['QUORATE_LAB_MACHINES'] === 'nspawn' ? 'nspawn' : 'process' }),",
-    `  hook: { command: ['sh', '-c', ${JSON.stringify(HOOK)}], timeoutSeconds: 120 },`,
-    '  deletionProtection: false,',
-    '});',
-    'app.synth();',
-    '',
-  ].join('\n');
-}
 
 const file = (name: string) => path.join(lab.dir, name);
 
