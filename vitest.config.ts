@@ -2,8 +2,6 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { installAwsBindings } from './scripts/setup/dependencies.mjs';
-// @ts-expect-error -- the same
-import { REPEATS, SHARDS } from './scripts/setup/shards.mjs';
 import { LongestFirst } from './test/runner/longest-first.js';
 import { sharingAProcess } from './test/runner/sharing.js';
 import { provideTerraform } from './test/runner/terraform.js';
@@ -24,9 +22,9 @@ const COVERAGE = 'test/e2e/coverage.test.ts';
 
 /**
  * Groups run one after the other. Tests often wait for elections and timeouts, so it takes three files to keep two cores
- * busy. With more, starved engines lose elections that no test is about. Long tests have more nodes and clients.
+ * busy. With more, starved engines lose elections that no test is about.
  */
-const group = (groupOrder: number, maxWorkers = EVERYTHING ? 2 : 3) => ({ sequence: { groupOrder }, maxWorkers });
+const group = (groupOrder: number, maxWorkers = 3) => ({ sequence: { groupOrder }, maxWorkers });
 
 const QUICK = { testTimeout: 120_000, expect: { poll: { timeout: 60_000 } } };
 const LABS = { ...QUICK, testTimeout: 600_000, hookTimeout: 600_000 };
@@ -52,17 +50,6 @@ function parts(tier: string, directory: string, groupOrder: number, labs: string
   ];
 }
 
-function shard(name: string) {
-  const { suites = [], env = {} } = REPEATS[name] ?? {};
-  const files: string[] = suites.map((suite: string) => `test/${suite}.test.ts`);
-  const repeated = { ...LABS, env };
-  return [
-    project(`long:${name}:own`, [`test/long/${name}/*.test.ts`], { ...LABS, ...group(5) }),
-    project(`long:${name}:again`, files, { ...repeated, ...group(5), exclude: [UPGRADE] }),
-    ...(files.includes(UPGRADE) ? [project(`long:${name}:alone`, [UPGRADE], { ...repeated, ...group(6, 1) })] : []),
-  ];
-}
-
 const LAB = 'test/integration/lab.test.ts';
 
 export default defineConfig({
@@ -71,7 +58,8 @@ export default defineConfig({
     // Sources are transformed once, and not in every run and worker again.
     experimental: { fsModuleCache: true },
     projects: EVERYTHING
-      ? SHARDS.flatMap(shard)
+      ? // `test/runner/long` chooses the file and its settings.
+        [project('long', ['test/**/*.test.ts'], LABS)]
       : [
           ...parts('unit', 'test/unit', 0),
           ...parts('integration', 'test/integration', 1, [LAB, UPGRADE]),

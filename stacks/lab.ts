@@ -7,7 +7,7 @@ import { Engine, HaCluster, Platform, Seal, Snapshots } from 'quorate';
  * A laboratory on this computer: three nodes behind a balancer. Nodes of OpenBao unseal with a key of their own, those of
  * Vault by a transit server.
  *
- * `QUORATE_LAB_NODES` (1, 3, 5, 7), `QUORATE_LAB_ENGINE` (`vault@1.21.4`), `QUORATE_LAB_SEAL` (`static`, `transit`, `shamir`, `shamir-after-transit`),
+ * `QUORATE_LAB_NODES` (1, 3, 5, 7), `QUORATE_LAB_ENGINE` (`vault@1.21.4`), `QUORATE_LAB_SEAL` (`static`, `peers`, `transit`, `shamir`, `shamir-after-transit`),
  * `QUORATE_LAB_STANDBY_OF` (an environment),
  * `QUORATE_LAB_SNAPSHOTS` (`1h`) and `QUORATE_LAB_MACHINES` (`process`, `nspawn`) change it.
  */
@@ -48,8 +48,9 @@ function machinesOf(name: string): 'process' | 'nspawn' {
 
 function sealOf(name: string): Seal {
   if (name === 'static') return Seal.static();
+  if (name === 'peers') return Seal.peers();
   if (name === 'transit') return Seal.transit();
   if (name === 'shamir') return Seal.shamir();
   if (name === 'shamir-after-transit') return Seal.shamir().after(Seal.transit());
-  throw new Error(`QUORATE_LAB_SEAL is static, transit, shamir or shamir-after-transit, received "${name}"`);
+  throw new Error(`QUORATE_LAB_SEAL is static, peers, transit, shamir or shamir-after-transit, received "${name}"`);
 }

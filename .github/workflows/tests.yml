@@ -47,7 +47,8 @@ jobs:
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - id: list
-        run: node -e 'import("./scripts/setup/shards.mjs").then(({ SHARDS }) => console.log("names=" + JSON.stringify(SHARDS)))' >> "$GITHUB_OUTPUT"
+        run: npm run --silent test:long -- --json | jq -r '"names=\(map(.name))"' >> "$GITHUB_OUTPUT"
+        shell: bash
 
   long:
     needs: shards

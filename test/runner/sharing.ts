@@ -1,8 +1,6 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT, textOf, withHelpers } from './imports.js';
 
 /** What `restore-process.ts` cannot undo: mocks of modules, and changes of the process's directory, mask and listeners. */
 const CHANGES_ITS_PROCESS = [/\bvi\.(?:mock|doMock|resetModules)\b/, /\bprocess\.(?:chdir|umask|on|once|emit)\b/];
@@ -18,30 +16,15 @@ const HOOK = /^(?:before|after)(?:All|Each)\(/m;
  * Loading the sources takes longer than most of their tests. Paths are relative to the project.
  */
 export function sharingAProcess(directory: string): string[] {
-  const texts = new Map<string, string>();
-  const textOf = (file: string): string => {
-    if (!texts.has(file)) texts.set(file, readFileSync(file, 'utf8'));
-    return texts.get(file) ?? '';
-  };
-  const shares = (test: string): boolean => {
-    const files = new Set([test]);
-    for (const file of files) {
-      const text = textOf(file);
-      if ([...CHANGES_ITS_PROCESS, SIGNS_IN].some((sign) => sign.test(text)) || (file !== test && HOOK.test(text)))
-        return false;
-      for (const helper of helpersOf(file, text)) files.add(helper);
-    }
-    return true;
-  };
   return readdirSync(join(ROOT, directory), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts'))
-    .map((name) => join(ROOT, directory, name))
-    .filter(shares)
-    .map((file) => relative(ROOT, file));
+    .map((name) => join(directory, name))
+    .filter(canShare);
 }
 
-function helpersOf(file: string, text: string): string[] {
-  return [...text.matchAll(/(?:from |import[ (])'(\.[^']+)\.js'/g)]
-    .map(([, name]) => join(dirname(file), `${name}.ts`))
-    .filter((helper) => helper.startsWith(join(ROOT, 'test')) && existsSync(helper));
+function canShare(test: string): boolean {
+  return withHelpers(test).every((file) => {
+    const signs = [...CHANGES_ITS_PROCESS, SIGNS_IN, ...(file === test ? [] : [HOOK])];
+    return !signs.some((sign) => sign.test(textOf(file)));
+  });
 }

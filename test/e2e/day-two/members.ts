@@ -40,9 +40,8 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
       );
     });
 
-    test.runIf(ENGINE.name === 'openbao')(
-      'leadership stays where alone secrets can be read, until they are rescued',
-      async () => {
+    if (ENGINE.name === 'openbao')
+      test('leadership stays where alone secrets can be read, until they are rescued', async () => {
         const team = await mountWithoutSalt(await atLeader(), 'team');
         await team.put('app/db', { password: 'first' });
         await team.put('app/db', { password: 'second' });
@@ -59,8 +58,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
         const led = (await atLeader()).kv2('team');
         expect(await led.get('app/db')).toEqual({ data: { password: 'second' }, version: 2 });
         expect((await led.get('app/db', { version: 1 }))?.data).toEqual({ password: 'first' });
-      },
-    );
+      });
 
     test('remove and rejoin refuse a live voter if that puts the quorum at risk', async () => {
       const [, follower] = leaderAndFollower(await lab.status());

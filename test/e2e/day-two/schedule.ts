@@ -44,23 +44,24 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
       expect(verified.exitCode, verified.text).toBe(0);
     });
 
-    test.runIf(REAL)('can be pulled from a machine’s own disk, and restored from there', async () => {
-      const dir = new SnapshotDir(path.join(lab.dir, 'pulled'));
-      const pulled = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.dir}/pulled`);
-      expect(pulled.exitCode, pulled.text).toBe(0);
-      const { id } = await dir.find('latest');
-      // A snapshot that was pulled stays on its machine for a day, whatever the schedule keeps.
-      const leader = (await lab.status()).leader ?? '';
-      expect((await scheduled(leader)).map((one) => one.id)).toContain(id);
-      const inspected = await quorate('snapshot', 'inspect', lab.environment, id);
-      expect(inspected).toMatchObject({ exitCode: 0, text: expect.stringContaining(`kept on  ${leader}`) });
-      await put('after the pull', 'lost with the restore');
-      const restored = await quorate('restore', lab.environment, '--snapshot', id);
-      access.cluster.logins.forget();
-      expect(restored.exitCode, restored.text).toBe(0);
-      expect(await get('after the pull')).toBeUndefined();
-      expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
-    });
+    if (REAL)
+      test('can be pulled from a machine’s own disk, and restored from there', async () => {
+        const dir = new SnapshotDir(path.join(lab.dir, 'pulled'));
+        const pulled = await quorate('snapshot', 'pull', lab.environment, 'latest', '--to', `${lab.dir}/pulled`);
+        expect(pulled.exitCode, pulled.text).toBe(0);
+        const { id } = await dir.find('latest');
+        // A snapshot that was pulled stays on its machine for a day, whatever the schedule keeps.
+        const leader = (await lab.status()).leader ?? '';
+        expect((await scheduled(leader)).map((one) => one.id)).toContain(id);
+        const inspected = await quorate('snapshot', 'inspect', lab.environment, id);
+        expect(inspected).toMatchObject({ exitCode: 0, text: expect.stringContaining(`kept on  ${leader}`) });
+        await put('after the pull', 'lost with the restore');
+        const restored = await quorate('restore', lab.environment, '--snapshot', id);
+        access.cluster.logins.forget();
+        expect(restored.exitCode, restored.text).toBe(0);
+        expect(await get('after the pull')).toBeUndefined();
+        expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
+      });
 
     test('status reports their age, and the metrics of the leader how long they took', async () => {
       const report = await lab.status();

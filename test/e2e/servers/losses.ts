@@ -11,15 +11,16 @@ import { journalOf, type Scenario } from './scenario.js';
 
 /** All servers lose their power. */
 export function powerCut(scenario: Scenario): void {
-  test.runIf(SERVERS !== 'qemu')('with their TPMs, the servers come back from a power cut by themselves', async () => {
-    const { team } = scenario;
-    // The next deploy switches it off again: the spare server has no TPM.
-    const undo = team.edit('Seal.peers()', 'Seal.peers({ tpm: true })');
-    await team.deploy().finally(undo);
-    const names = team.servers.map(({ name }) => name);
-    await expectBackUnattended(team.rig, names, team.access, team.servers[0].address);
-    await team.expectHealthy();
-  });
+  if (SERVERS !== 'qemu')
+    test('with their TPMs, the servers come back from a power cut by themselves', async () => {
+      const { team } = scenario;
+      // The next deploy switches it off again: the spare server has no TPM.
+      const undo = team.edit('Seal.peers()', 'Seal.peers({ tpm: true })');
+      await team.deploy().finally(undo);
+      const names = team.servers.map(({ name }) => name);
+      await expectBackUnattended(team.rig, names, team.access, team.servers[0].address);
+      await team.expectHealthy();
+    });
 }
 
 /** The server that took the first snapshots is lost, and the oldest one is needed. */

@@ -5,7 +5,7 @@ import type { Scenario } from './scenario.js';
 
 /** One seeded sequence of mistakes. The shard `mistakes-init` has more. */
 export function mistakes(scenario: Scenario, seed: number, engine: 'unchanged' | 'reverted'): void {
-  test.runIf(SERVERS !== 'qemu')(`the random mistakes of seed ${seed} cost nothing, with the engine ${engine}`, () =>
-    new InitStack(scenario.team).play(seed, engine),
-  );
+  if (SERVERS !== 'qemu')
+    test(`the random mistakes of seed ${seed} cost nothing, with the engine ${engine}`, () =>
+      new InitStack(scenario.team).play(seed, engine));
 }

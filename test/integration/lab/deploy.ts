@@ -143,9 +143,8 @@ export function firstDeploy({ lab, access }: SharedLab): void {
       }
     });
 
-    test.skipIf(ENGINE.version.startsWith('1.'))(
-      'takes no ceremony of a stranger, but for releases whose standbys pass them on to the leader',
-      async () => {
+    if (!ENGINE.version.startsWith('1.'))
+      test('takes no ceremony of a stranger, but for releases whose standbys pass them on to the leader', async () => {
         const { ceremoniesThroughStandbys } = engineCapabilities(ENGINE);
         for (const { state, address } of report.nodes) {
           const ceremony = (await access.plain(address)).generateRoot();
@@ -161,8 +160,7 @@ export function firstDeploy({ lab, access }: SharedLab): void {
               : expect.toSatisfy((code) => [403, 405].includes(code)),
           ]);
         }
-      },
-    );
+      });
 
     test('shows a certificate of our authority, and speaks no TLS older than 1.2', async () => {
       const { server } = await access.environment.signer.authorities();

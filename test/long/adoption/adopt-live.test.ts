@@ -64,16 +64,14 @@ describe.each(CASES)('a running cluster of $name $version that Quorate did not m
     expect(await old.settings()).toEqual(before);
   });
 
-  test.runIf(engine.name === 'openbao')(
-    'is refused until it has an audit device that any machine can open',
-    async () => {
+  if (engine.name === 'openbao')
+    test('is refused until it has an audit device that any machine can open', async () => {
       const refused = await lab.quorate(join(), given());
       expect(refused.text).toMatch(/QRT-ADOPT: none of its audit devices can be opened on other machines/);
       expect(refused.text).toContain('audit "file" "anywhere" { options { file_path = "stdout" } }');
       await old.auditAnywhere();
       before = await old.settings();
-    },
-  );
+    });
 
   test('is joined by the machines one by one, whenever the command is killed, and keeps its leader', async () => {
     const { killed } = await killAtEveryStep(lab, access, join(), given());

@@ -67,12 +67,13 @@ seal "awskms" {
       expect(exitCode, text).toBe(0);
     };
 
-    test.runIf(way === 'from its snapshot')('but not as long as the stack names another key', async () => {
-      await lab.deploy({ OTHER_KEY: '1' });
-      const { exitCode, text } = await adopt('--snapshot', 'vault.snap');
-      expect(exitCode, text).toBe(1);
-      expect(text).toMatch(/QRT-ADOPT: the cluster of this snapshot is sealed with a different key/);
-    });
+    if (way === 'from its snapshot')
+      test('but not as long as the stack names another key', async () => {
+        await lab.deploy({ OTHER_KEY: '1' });
+        const { exitCode, text } = await adopt('--snapshot', 'vault.snap');
+        expect(exitCode, text).toBe(1);
+        expect(text).toMatch(/QRT-ADOPT: the cluster of this snapshot is sealed with a different key/);
+      });
 
     test('with its data, and is a normal cluster afterwards', async () => {
       await lab.deploy();

@@ -106,10 +106,11 @@ describe.runIf(HAS_GO)('requests through the load balancer are linearizable', { 
     ),
   );
 
-  test.runIf(ENGINE.name === 'vault')('during the migration to OpenBao', async () => {
-    await scene.member('active');
-    await check('migration', () => scene.lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' }));
-  });
+  if (ENGINE.name === 'vault')
+    test('during the migration to OpenBao', async () => {
+      await scene.member('active');
+      await check('migration', () => scene.lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' }));
+    });
 });
 
 describe.runIf(HAS_GO)('the control', { timeout: 900_000 }, () => {

@@ -84,29 +84,30 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
     });
   });
 
-  test.runIf(auto === 'transit').each([
-    ['before the copy has data', (file: string) => existsSync(file)],
-    ['while it leaves its seal', (file: string) => /disabled = "true"/.test(readFileSync(file, 'utf8'))],
-    [
-      'once it is opened by shares alone',
-      (file: string) => /^listener(?![\s\S]*^seal )/m.test(readFileSync(file, 'utf8')),
-    ],
-  ])('leaves nothing behind when it is killed: %s', async (_, isThen) => {
-    const program = path.join(lab.dir, 'bin/quorate.mjs');
-    const killed = lab.start(process.execPath, [program, 'snapshot', 'escrow', lab.environment]);
-    const file = path.join(lab.store, 'drill/root/copy/copy.hcl');
-    const isRunning = () => existsSync(file) && processesBelow(path.join(lab.store, 'drill')).length > 0;
-    await until('it is that far', async () => (isRunning() && isThen(file)) || { not: 'yet' }, 60_000);
-    process.kill(-killed.pid, 'SIGKILL');
-    await killed.ended;
-    await until('nothing is left', async () => {
-      const left = await remains();
-      return left.length === 0 || { not: left };
+  if (auto === 'transit')
+    test.each([
+      ['before the copy has data', (file: string) => existsSync(file)],
+      ['while it leaves its seal', (file: string) => /disabled = "true"/.test(readFileSync(file, 'utf8'))],
+      [
+        'once it is opened by shares alone',
+        (file: string) => /^listener(?![\s\S]*^seal )/m.test(readFileSync(file, 'utf8')),
+      ],
+    ])('leaves nothing behind when it is killed: %s', async (_, isThen) => {
+      const program = path.join(lab.dir, 'bin/quorate.mjs');
+      const killed = lab.start(process.execPath, [program, 'snapshot', 'escrow', lab.environment]);
+      const file = path.join(lab.store, 'drill/root/copy/copy.hcl');
+      const isRunning = () => existsSync(file) && processesBelow(path.join(lab.store, 'drill')).length > 0;
+      await until('it is that far', async () => (isRunning() && isThen(file)) || { not: 'yet' }, 60_000);
+      process.kill(-killed.pid, 'SIGKILL');
+      await killed.ended;
+      await until('nothing is left', async () => {
+        const left = await remains();
+        return left.length === 0 || { not: left };
+      });
+      const { stdout } = await lab.quorate(['snapshot', 'list', lab.environment, '--json']);
+      const kept = snapshotManifest.array().parse(JSON.parse(stdout));
+      expect(kept.filter(({ kind }) => kind === 'escrow').map(({ id }) => id)).toEqual([escrow]);
     });
-    const { stdout } = await lab.quorate(['snapshot', 'list', lab.environment, '--json']);
-    const kept = snapshotManifest.array().parse(JSON.parse(stdout));
-    expect(kept.filter(({ kind }) => kind === 'escrow').map(({ id }) => id)).toEqual([escrow]);
-  });
 
   test('brings the cluster back on new machines when the seal is gone for good', async () => {
     access.cluster.logins.forget();

@@ -20,59 +20,61 @@ const ONE_WAY_MS = 40;
 const RELAY = { host: '127.0.0.2', port: 9201 };
 
 describe('80 ms between the sites', () => {
-  test.runIf(hasNamespaces && !isInside)('in a network of its own', async ({ annotate }) => {
-    const vitest = ['npx', 'vitest', 'run', '--reporter', 'verbose', fileURLToPath(import.meta.url)];
-    const { exitCode, all } = await execa(
-      'unshare',
-      ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-', ...vitest],
-      {
-        env: { [INSIDE]: '1', NO_COLOR: '1' },
-        all: true,
-        reject: false,
-      },
-    );
-    expect(exitCode, all).toBe(0);
-    expect(all).toContain('1 passed');
-    await annotate(/median write.*/.exec(all)?.[0] ?? '');
-  });
-
-  test.runIf(isInside)('change neither write times nor elections of the primary site', async ({ annotate }) => {
-    const sites = new Sites('far', {});
-    onTestFinished(() => sites.remove());
-    const { lab, access } = sites;
-    await lab.deploy();
-    const [nonVoter = { id: '', address: '' }] = (await sites.nodes()).second;
-    const relay = await relayTo(nonVoter.address);
-    // Its connections are made again, now through the relay.
-    await killEngine(access, nonVoter.id);
-    await until('the log goes through the relay', async () => relay.bytes > 0 || { not: 'yet' });
-    await sites.expectLedBy('first');
-
-    const leaders = new LeaderWatch(access, await access.balancer());
-    const client = await SteadyWrites.start(access, 20);
-    const times = { near: [] as number[], far: [] as number[] };
-    // In turns, so that the load of the computer changes both alike.
-    for (const distance of ['near', 'far', 'near', 'far', 'near', 'far'] as const) {
-      relay.delayMs = distance === 'far' ? ONE_WAY_MS : 0;
-      const from = client.writes.length;
-      await client.goesOn(100);
-      times[distance].push(...client.writes.slice(from).map(({ sent, acknowledged }) => acknowledged - sent));
-    }
-    expect(await client.missing()).toEqual([]);
-    expect(await leaders.stop()).toHaveLength(1);
-    const [near, far] = [median(times.near), median(times.far)];
-    await annotate(`median write ${near} ms near, ${far} ms far`);
-    // A write that waited for the non-voter would take 80 ms more.
-    expect(far - near).toBeLessThan(ONE_WAY_MS);
-
-    const { leader } = await lab.status();
-    await sites.cutPower((await sites.nodes()).first.filter(({ id }) => id === leader));
-    const next = await until('another voter leads', async () => {
-      const status = await lab.status();
-      return status.leader === null ? { not: 'yet' } : status;
+  if (!isInside)
+    test.runIf(hasNamespaces)('in a network of its own', async ({ annotate }) => {
+      const vitest = ['npx', 'vitest', 'run', '--reporter', 'verbose', fileURLToPath(import.meta.url)];
+      const { exitCode, all } = await execa(
+        'unshare',
+        ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-', ...vitest],
+        {
+          env: { [INSIDE]: '1', NO_COLOR: '1' },
+          all: true,
+          reject: false,
+        },
+      );
+      expect(exitCode, all).toBe(0);
+      expect(all).toContain('1 passed');
+      await annotate(/median write.*/.exec(all)?.[0] ?? '');
     });
-    expect(next).toMatchObject({ leader: expect.stringMatching(/^[a-c]-/), voters: 3 });
-  });
+
+  if (isInside)
+    test('change neither write times nor elections of the primary site', async ({ annotate }) => {
+      const sites = new Sites('far', {});
+      onTestFinished(() => sites.remove());
+      const { lab, access } = sites;
+      await lab.deploy();
+      const [nonVoter = { id: '', address: '' }] = (await sites.nodes()).second;
+      const relay = await relayTo(nonVoter.address);
+      // Its connections are made again, now through the relay.
+      await killEngine(access, nonVoter.id);
+      await until('the log goes through the relay', async () => relay.bytes > 0 || { not: 'yet' });
+      await sites.expectLedBy('first');
+
+      const leaders = new LeaderWatch(access, await access.balancer());
+      const client = await SteadyWrites.start(access, 20);
+      const times = { near: [] as number[], far: [] as number[] };
+      // In turns, so that the load of the computer changes both alike.
+      for (const distance of ['near', 'far', 'near', 'far', 'near', 'far'] as const) {
+        relay.delayMs = distance === 'far' ? ONE_WAY_MS : 0;
+        const from = client.writes.length;
+        await client.goesOn(100);
+        times[distance].push(...client.writes.slice(from).map(({ sent, acknowledged }) => acknowledged - sent));
+      }
+      expect(await client.missing()).toEqual([]);
+      expect(await leaders.stop()).toHaveLength(1);
+      const [near, far] = [median(times.near), median(times.far)];
+      await annotate(`median write ${near} ms near, ${far} ms far`);
+      // A write that waited for the non-voter would take 80 ms more.
+      expect(far - near).toBeLessThan(ONE_WAY_MS);
+
+      const { leader } = await lab.status();
+      await sites.cutPower((await sites.nodes()).first.filter(({ id }) => id === leader));
+      const next = await until('another voter leads', async () => {
+        const status = await lab.status();
+        return status.leader === null ? { not: 'yet' } : status;
+      });
+      expect(next).toMatchObject({ leader: expect.stringMatching(/^[a-c]-/), voters: 3 });
+    });
 });
 
 /** Sends everything for the cluster port of this address through a relay that can delay it, in both directions. */

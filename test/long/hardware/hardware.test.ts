@@ -172,18 +172,19 @@ describe.runIf(HAS_RIG).each([
     await survivesPowerCut();
   });
 
-  test.runIf(platform === 'hosts')('a deploy switches it off and on, and restarts no engine', async () => {
-    const engines = () => onAll("systemctl show -P MainPID 'quorate-*-engine.service'");
-    const before = await engines();
-    await deploy(NEW, undefined);
-    expect(await onAll('find /var/lib/quorate* -name wrapped-keys.json -o -name seal-credentials')).toEqual([
-      '',
-      '',
-      '',
-    ]);
-    await deploy(NEW, peers);
-    await healthy();
-    expect(await onAll(COPIES)).toEqual(['1', '1', '1']);
-    expect(await engines()).toEqual(before);
-  });
+  if (platform === 'hosts')
+    test('a deploy switches it off and on, and restarts no engine', async () => {
+      const engines = () => onAll("systemctl show -P MainPID 'quorate-*-engine.service'");
+      const before = await engines();
+      await deploy(NEW, undefined);
+      expect(await onAll('find /var/lib/quorate* -name wrapped-keys.json -o -name seal-credentials')).toEqual([
+        '',
+        '',
+        '',
+      ]);
+      await deploy(NEW, peers);
+      await healthy();
+      expect(await onAll(COPIES)).toEqual(['1', '1', '1']);
+      expect(await engines()).toEqual(before);
+    });
 });

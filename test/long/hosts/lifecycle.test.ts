@@ -197,9 +197,8 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
     });
 
-    test.runIf(kind === 'nspawn' && ENGINE.name === 'vault')(
-      'with one address a host, an upgrade replaces one node after the other and loses no write',
-      async () => {
+    if (kind === 'nspawn' && ENGINE.name === 'vault')
+      test('with one address a host, an upgrade replaces one node after the other and loses no write', async () => {
         const before = await lab.status();
         const narrow = [one, two, three].map((server) => ({
           ...server,
@@ -210,8 +209,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
         expect(text).toContain('QRV-QUORUM-TOLERANCE');
         const { nodes } = await lab.status();
         expect(nodes.map(({ address }) => address)).toEqual(before.nodes.map(({ address }) => address));
-      },
-    );
+      });
 
     test('destroy leaves every host as it was', async () => {
       expect((await quorate('destroy', '--auto-approve')).exitCode).toBe(0);

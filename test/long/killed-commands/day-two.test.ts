@@ -66,33 +66,35 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
     await lab.remove();
   });
 
-  test.runIf(nodes === 3).each(SIMPLE)('%s is completed', async (command) => {
-    const run = () => killed(...command.split(' '), lab.environment, '--json');
-    await (command === 'step-down' ? whileCounting(access, run) : run());
-    await isWhole();
-  });
+  if (nodes === 3)
+    test.each(SIMPLE)('%s is completed', async (command) => {
+      const run = () => killed(...command.split(' '), lab.environment, '--json');
+      await (command === 'step-down' ? whileCounting(access, run) : run());
+      await isWhole();
+    });
 
-  test.runIf(nodes === 5)('rejoin removes the node and joins it again', async () => {
-    const [, follower] = leaderAndFollower(before);
-    const { result, killed: moments } = await killed('rejoin', lab.environment, follower, '--json');
-    const steps = [`remove ${follower} started`, `wipe ${follower} started`, `let-join ${follower} done`];
-    expect(moments).toEqual(expect.arrayContaining(steps));
-    if (result) expect(result).toMatchObject({ node: follower, voters: expect.arrayContaining([follower]) });
-    await isWhole();
-  });
+  if (nodes === 5)
+    test('rejoin removes the node and joins it again', async () => {
+      const [, follower] = leaderAndFollower(before);
+      const { result, killed: moments } = await killed('rejoin', lab.environment, follower, '--json');
+      const steps = [`remove ${follower} started`, `wipe ${follower} started`, `let-join ${follower} done`];
+      expect(moments).toEqual(expect.arrayContaining(steps));
+      if (result) expect(result).toMatchObject({ node: follower, voters: expect.arrayContaining([follower]) });
+      await isWhole();
+    });
 
-  test.runIf(nodes === 5)('remove removes a dead node, and a deploy replaces it', async () => {
-    const [, follower] = leaderAndFollower(await lab.status());
-    await killMachine(access, follower);
-    const { result } = await killed('remove', lab.environment, follower, '--lost', '--json');
-    if (result) expect(result).toMatchObject({ removed: follower, quorum: 3, tolerance: 1 });
-    await lab.deploy();
-    await isWhole();
-  });
+  if (nodes === 5)
+    test('remove removes a dead node, and a deploy replaces it', async () => {
+      const [, follower] = leaderAndFollower(await lab.status());
+      await killMachine(access, follower);
+      const { result } = await killed('remove', lab.environment, follower, '--lost', '--json');
+      if (result) expect(result).toMatchObject({ removed: follower, quorum: 3, tolerance: 1 });
+      await lab.deploy();
+      await isWhole();
+    });
 
-  test.runIf(nodes === 3)(
-    'restore goes on with the snapshot that it began with, although `latest` is another one by then',
-    async () => {
+  if (nodes === 3)
+    test('restore goes on with the snapshot that it began with, although `latest` is another one by then', async () => {
       const taken = await lab.quorate(['snapshot', 'take', lab.environment, '--json']);
       const { id } = JSON.parse(taken.stdout);
       await (await admin()).kv2(MOUNT).put('later', { value: 'written after the snapshot' });
@@ -100,44 +102,46 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
       if (result) expect(result).toMatchObject({ snapshot: id });
       expect(await (await admin()).kv2(MOUNT).get('later')).toBeNull();
       await isWhole();
-    },
-  );
+    });
 
-  test.runIf(nodes === 3)('recover start enters recovery mode, and recover finish leaves it', async () => {
-    const [, node] = leaderAndFollower(await lab.status());
-    await killed('recover', 'start', lab.environment, node, '--yes', '--json');
-    const { killed: moments } = await killed('recover', 'finish', lab.environment, '--json');
-    expect(moments).toEqual(expect.arrayContaining(['end-recovery started', 'let-others-join done']));
-    await isWhole();
-  });
+  if (nodes === 3)
+    test('recover start enters recovery mode, and recover finish leaves it', async () => {
+      const [, node] = leaderAndFollower(await lab.status());
+      await killed('recover', 'start', lab.environment, node, '--yes', '--json');
+      const { killed: moments } = await killed('recover', 'finish', lab.environment, '--json');
+      expect(moments).toEqual(expect.arrayContaining(['end-recovery started', 'let-others-join done']));
+      await isWhole();
+    });
 
-  test.runIf(nodes === 3)('recover quorum goes on with the same survivor', async () => {
-    const [leader, follower] = leaderAndFollower(await lab.status());
-    const survivor = before.nodes.find(({ id }) => id !== leader && id !== follower)?.id;
-    for (const id of [leader, follower]) await killMachine(access, id);
-    access.cluster.logins.forget();
-    const accepted = ['--yes', '--accept-loss', '--json', '--lost', leader, follower];
-    const { result, killed: moments } = await killed('recover', 'quorum', lab.environment, ...accepted);
-    expect(moments.at(-1)).toBe('forget-lost done');
-    if (result) expect(result).toMatchObject({ node: survivor, lost: [leader, follower] });
-    await lab.deploy();
-    await isWhole();
-  });
+  if (nodes === 3)
+    test('recover quorum goes on with the same survivor', async () => {
+      const [leader, follower] = leaderAndFollower(await lab.status());
+      const survivor = before.nodes.find(({ id }) => id !== leader && id !== follower)?.id;
+      for (const id of [leader, follower]) await killMachine(access, id);
+      access.cluster.logins.forget();
+      const accepted = ['--yes', '--accept-loss', '--json', '--lost', leader, follower];
+      const { result, killed: moments } = await killed('recover', 'quorum', lab.environment, ...accepted);
+      expect(moments.at(-1)).toBe('forget-lost done');
+      if (result) expect(result).toMatchObject({ node: survivor, lost: [leader, follower] });
+      await lab.deploy();
+      await isWhole();
+    });
 
-  test.runIf(nodes === 3)('after the loss of all machines, a restore does not start again once it serves', async () => {
-    const { cluster_id } = await lab.status();
-    const taken = await lab.quorate(['snapshot', 'take', lab.environment, '--json']);
-    const { id } = JSON.parse(taken.stdout);
-    for (const { id: node } of (await lab.status()).nodes) {
-      await killMachine(access, node);
-      await access.environment.driver.destroy(node);
-    }
-    access.cluster.logins.forget();
-    await lab.tryDeploy();
-    const { result, killed: moments } = await killed('restore', lab.environment, '--snapshot', 'latest', '--json');
-    expect(moments).toContain('let-others-join done');
-    if (result) expect(result).toMatchObject({ snapshot: id, safety_snapshot: null, cluster_id });
-    await lab.deploy();
-    await isWhole();
-  });
+  if (nodes === 3)
+    test('after the loss of all machines, a restore does not start again once it serves', async () => {
+      const { cluster_id } = await lab.status();
+      const taken = await lab.quorate(['snapshot', 'take', lab.environment, '--json']);
+      const { id } = JSON.parse(taken.stdout);
+      for (const { id: node } of (await lab.status()).nodes) {
+        await killMachine(access, node);
+        await access.environment.driver.destroy(node);
+      }
+      access.cluster.logins.forget();
+      await lab.tryDeploy();
+      const { result, killed: moments } = await killed('restore', lab.environment, '--snapshot', 'latest', '--json');
+      expect(moments).toContain('let-others-join done');
+      if (result) expect(result).toMatchObject({ snapshot: id, safety_snapshot: null, cluster_id });
+      await lab.deploy();
+      await isWhole();
+    });
 });

@@ -134,13 +134,14 @@ describe.runIf(HAS_POSTGRES).each([
   });
 
   // OpenBao cancels its requests when it shuts down.
-  test.runIf(engine === 'vault')('is killed by its agent if a request blocks a restart', async () => {
-    const { admin, agent } = await leader();
-    await keepOpen(admin, 'team/orders/creds/app');
-    await agent.restart();
-    expect((await agent.logs({ lines: 50 }))?.agent.lines.join()).toContain('blocked in its shutdown');
-    await lab.deploy({ LEVEL: 'debug' });
-  });
+  if (engine === 'vault')
+    test('is killed by its agent if a request blocks a restart', async () => {
+      const { admin, agent } = await leader();
+      await keepOpen(admin, 'team/orders/creds/app');
+      await agent.restart();
+      expect((await agent.logs({ lines: 50 }))?.agent.lines.join()).toContain('blocked in its shutdown');
+      await lab.deploy({ LEVEL: 'debug' });
+    });
 
   test('steps down, or stays with a known error, while an audit socket blocks', async () => {
     const { admin } = await leader();

@@ -77,29 +77,29 @@ describe.each(PLATFORMS)('drills on $machines machines', ({ machines, here }) =>
       expect(after.nodes.map(({ id }) => id)).toEqual(before);
     });
 
-    test.runIf(machines === 'nspawn')('the zone of the leader is cut off: no acknowledged write is lost', async () => {
-      const seen = await drilled('partition');
-      expect(seen.struck).toContain(seen.leader_before);
-      expect(seen.leader_after).not.toBe(seen.leader_before);
-      expect(seen.writes.lost).toBe(0);
-      expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
-    });
+    if (machines === 'nspawn')
+      test('the zone of the leader is cut off: no acknowledged write is lost', async () => {
+        const seen = await drilled('partition');
+        expect(seen.struck).toContain(seen.leader_before);
+        expect(seen.leader_after).not.toBe(seen.leader_before);
+        expect(seen.writes.lost).toBe(0);
+        expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
+      });
 
-    test.runIf(machines === 'nspawn')(
-      'the newest snapshot is restored into a fenced copy whose seal server is a real machine',
-      async () => {
+    if (machines === 'nspawn')
+      test('the newest snapshot is restored into a fenced copy whose seal server is a real machine', async () => {
         const done = await drill('restore', '--json');
         expect(done.exitCode, done.text).toBe(0);
         expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
-      },
-    );
+      });
 
-    test.runIf(machines === 'process')('a zone without a network of its own cannot be cut off', async () => {
-      const refused = await drill('partition');
-      expect(refused.exitCode).toBe(1);
-      expect(refused.text).toContain('QRT-NO-ZONE');
-      expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
-    });
+    if (machines === 'process')
+      test('a zone without a network of its own cannot be cut off', async () => {
+        const refused = await drill('partition');
+        expect(refused.exitCode).toBe(1);
+        expect(refused.text).toContain('QRT-NO-ZONE');
+        expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
+      });
 
     test('an unknown zone is refused with the names of the zones', async () => {
       const refused = await drill('failover', '--zone', 'zone-9');

@@ -207,7 +207,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         await reader.next(/- secret\/app\/db/);
         await reader.next(/secret\/app\/db/);
         await afterTotalLoss();
-        // These need share holders and a second project: e2e/snapshot-and-shares runs them.
+        // These need share holders and a second project: long/snapshots/snapshot-and-shares runs them.
         reader.skip('npx quorate deploy', 'npx quorate adopt', 'for file in shares/', 'npx quorate adopt');
         reader.fill[' ID'] = ` ${idIn(await reader.next(/snapshot pull/))}`;
         await reader.next(/safe/);
@@ -270,7 +270,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       reader.write('ca.pem', old.authority.pem);
       await reader.type(`unset \${!BAO_@}; export VAULT_ADDR=${address} VAULT_CACERT=ca.pem VAULT_TOKEN=${old.token}`);
       await reader.next(/2\.7\.2/);
-      // `e2e/adopt-first` types these on a server that needs them.
+      // `long/adoption/adopt-first` types these on a server that needs them.
       reader.skip('mkdir /var/lib/vault-raft', 'vault operator migrate', 'vault operator unseal -migrate');
       stack(`${OPENBAO}, seal: Seal.shamir(), standbyOf: 'outside'`);
       await reader.type('npx quorate deploy prod');

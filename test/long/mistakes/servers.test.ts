@@ -20,9 +20,10 @@ for (const kind of ['machines', 'hosts'] as const) {
 
     mistakesOfEveryPlatform(() => site);
 
-    test.runIf(kind === 'hosts')('its hosts have its identity', async () => {
-      expect(await site.rig?.run('two', 'cat /var/lib/quorate-nodes/*/environment-id')).toBe(identityOf(site));
-    });
+    if (kind === 'hosts')
+      test('its hosts have its identity', async () => {
+        expect(await site.rig?.run('two', 'cat /var/lib/quorate-nodes/*/environment-id')).toBe(identityOf(site));
+      });
 
     test("a colleague's clone starts no second cluster, and doctor and status say what it needs", async () => {
       await harmless(site, 'stack in a clone', async () => {
@@ -41,15 +42,15 @@ for (const kind of ['machines', 'hosts'] as const) {
       });
     });
 
-    test.runIf(kind === 'machines')('wrong credentials replace no server that answers', async () => {
-      await harmless(site, 'credentials wrong', async () => {
-        expectRefused(await site.terraform('apply'), 'QRT-SERVER-RUNNING', 'credentials');
+    if (kind === 'machines')
+      test('wrong credentials replace no server that answers', async () => {
+        await harmless(site, 'credentials wrong', async () => {
+          expectRefused(await site.terraform('apply'), 'QRT-SERVER-RUNNING', 'credentials');
+        });
       });
-    });
 
-    test.runIf(kind === 'machines')(
-      'a deploy with wrong credentials and no VPN changes nothing when it is declined',
-      async () => {
+    if (kind === 'machines')
+      test('a deploy with wrong credentials and no VPN changes nothing when it is declined', async () => {
         await harmless(site, 'credentials wrong', async () => {
           const command = `unshare --net '${process.execPath}' '${join(site.lab.dir, 'bin/quorate.mjs')}' deploy ${site.name}`;
           const { text } = flat(
@@ -59,8 +60,7 @@ for (const kind of ['machines', 'hosts'] as const) {
           expect(text).toContain('Nothing was changed.');
         });
         await site.healthy();
-      },
-    );
+      });
 
     test('a lost state stops every plan', async () => {
       await harmless(site, 'state lost', async () => {
@@ -68,19 +68,20 @@ for (const kind of ['machines', 'hosts'] as const) {
       });
     });
 
-    test.runIf(kind === 'machines')("-target does not destroy a voter's server", async () => {
-      const voters = await site.serving();
-      site.edit({ generation: 1 });
-      const server = (
-        await site.lab.run('grep', ['-om1', 'rig_server\\.[^"]*', join(site.lab.store, 'terraform.tfstate')])
-      ).stdout;
-      expectRefused(
-        await site.terraform('apply', `-target=${server}`, '-target=quorate_stock_machine.a'),
-        'QRT-STILL-MEMBER',
-      );
-      expect(await site.machines()).toEqual(expect.arrayContaining([...voters]));
-      expect(await site.serving()).toEqual(voters);
-    });
+    if (kind === 'machines')
+      test("-target does not destroy a voter's server", async () => {
+        const voters = await site.serving();
+        site.edit({ generation: 1 });
+        const server = (
+          await site.lab.run('grep', ['-om1', 'rig_server\\.[^"]*', join(site.lab.store, 'terraform.tfstate')])
+        ).stdout;
+        expectRefused(
+          await site.terraform('apply', `-target=${server}`, '-target=quorate_stock_machine.a'),
+          'QRT-STILL-MEMBER',
+        );
+        expect(await site.machines()).toEqual(expect.arrayContaining([...voters]));
+        expect(await site.serving()).toEqual(voters);
+      });
 
     test('a whole deploy replaces the machines', async () => {
       const before = await site.serving();

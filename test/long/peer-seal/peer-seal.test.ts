@@ -91,12 +91,13 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     expect(await deploy()).toContain('nothing to do');
   });
 
-  test.runIf(REAL)('lies in a ramfs, and only the engine reaches the transit server', async () => {
-    const [id = ''] = await ids();
-    expect((await inside(id, `stat -f -c %T ${MACHINE_KEYS}`)).said.trim()).toBe('ramfs');
-    expect((await inside(id, `cat ${MACHINE_KEYS}/keys.json`)).said).toContain((await keyTexts(access)).derived[0]);
-    expect((await inside(id, "bash -c ': < /dev/tcp/127.0.0.1/8207'")).said).toContain('refused');
-  });
+  if (REAL)
+    test('lies in a ramfs, and only the engine reaches the transit server', async () => {
+      const [id = ''] = await ids();
+      expect((await inside(id, `stat -f -c %T ${MACHINE_KEYS}`)).said.trim()).toBe('ramfs');
+      expect((await inside(id, `cat ${MACHINE_KEYS}/keys.json`)).said).toContain((await keyTexts(access)).derived[0]);
+      expect((await inside(id, "bash -c ': < /dev/tcp/127.0.0.1/8207'")).said).toContain('refused');
+    });
 
   test('comes back by itself to a node that lost its power, and to two, which have no leader', async () => {
     const [leader, follower] = leaderAndFollower(await lab.status());

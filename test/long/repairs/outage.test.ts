@@ -95,23 +95,25 @@ describe('every machine stopped at once, as when the host reboots', () => {
 
 describe('an agent killed and its engine left running', () => {
   // On a real machine, systemd starts the agent again.
-  test.runIf(REAL)('comes back without a deploy', async () => {
-    const [, follower] = leaderAndFollower(await lab.status());
-    await killAgent(access, follower);
-    await untilHealthy();
-    await expectUnharmed();
-  });
+  if (REAL)
+    test('comes back without a deploy', async () => {
+      const [, follower] = leaderAndFollower(await lab.status());
+      await killAgent(access, follower);
+      await untilHealthy();
+      await expectUnharmed();
+    });
 
-  test.skipIf(REAL)('the deploy brings the agent back, and the cluster never loses its quorum', async () => {
-    const [, follower] = leaderAndFollower(await lab.status());
-    await killAgent(access, follower);
-    const status = await lab.quorate(['status', lab.environment]);
-    expect(status.exitCode).toBe(1);
-    expect(status.text).toContain(follower);
-    await lab.deploy();
-    before = await lab.status();
-    await expectUnharmed();
-  });
+  if (!REAL)
+    test('the deploy brings the agent back, and the cluster never loses its quorum', async () => {
+      const [, follower] = leaderAndFollower(await lab.status());
+      await killAgent(access, follower);
+      const status = await lab.quorate(['status', lab.environment]);
+      expect(status.exitCode).toBe(1);
+      expect(status.text).toContain(follower);
+      await lab.deploy();
+      before = await lab.status();
+      await expectUnharmed();
+    });
 });
 
 describe('an engine killed and its agent left running', () => {

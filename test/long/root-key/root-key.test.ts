@@ -58,16 +58,17 @@ describe.each([
     oldKeys = reachableKeys(rotated, oldKeys);
   });
 
-  test.runIf(seal === 'shamir')('needs a rekey, which alone leaves a way from the old keys to the new', async () => {
-    expect((await lab.quorate(['keys', 'rotate', lab.environment, '--root'])).text).toContain('QRT-NO-REKEY');
-    await succeeds('keys rekey');
-    await succeeds('keys verify');
-    const rekeyed = await storage(await take());
-    expect(opensKeyring(rekeyed, oldRoot)).toBe(false);
-    oldKeys = reachableKeys(rekeyed, oldKeys);
-    expect(oldKeys).toEqual(expect.arrayContaining(await sealKeys()));
-    await succeeds('keys rekey');
-  });
+  if (seal === 'shamir')
+    test('needs a rekey, which alone leaves a way from the old keys to the new', async () => {
+      expect((await lab.quorate(['keys', 'rotate', lab.environment, '--root'])).text).toContain('QRT-NO-REKEY');
+      await succeeds('keys rekey');
+      await succeeds('keys verify');
+      const rekeyed = await storage(await take());
+      expect(opensKeyring(rekeyed, oldRoot)).toBe(false);
+      oldKeys = reachableKeys(rekeyed, oldKeys);
+      expect(oldKeys).toEqual(expect.arrayContaining(await sealKeys()));
+      await succeeds('keys rekey');
+    });
 
   test('is replaced, and no old key leads to the keyring of a later snapshot', async () => {
     const { rotated } = await json('keys rotate', '--root');
@@ -104,18 +105,19 @@ describe.each([
     expect(await get('later')).toBe('closed');
   });
 
-  test.runIf(seal === 'peers')('is unsealed by the new seal shares alone after a power cut', async () => {
-    const { store, working } = access.environment;
-    const { fingerprint, replaces = [], members } = await readPeerSeal(store);
-    for (const one of [fingerprint, ...replaces]) await working.delete(`keys/peers-${one}`);
-    const { faults } = await access.environment.platformClient();
-    await Promise.all(members.map(({ id }) => killMachine(access, id)));
-    await Promise.all(members.map(({ id }) => faults.start(id)));
-    const key = await ensureKeyPair(working, 'lab');
-    const messages = (await readMasterShares(store, fingerprint))?.messages ?? [];
-    const shares = await Promise.all(messages.map((message) => decryptMessage(message, key)));
-    const unsealed = await lab.quorate(['unseal', lab.environment, '--shares'], { input: `${shares.join('\n')}\n` });
-    expect(unsealed.exitCode, unsealed.text).toBe(0);
-    await healthy();
-  });
+  if (seal === 'peers')
+    test('is unsealed by the new seal shares alone after a power cut', async () => {
+      const { store, working } = access.environment;
+      const { fingerprint, replaces = [], members } = await readPeerSeal(store);
+      for (const one of [fingerprint, ...replaces]) await working.delete(`keys/peers-${one}`);
+      const { faults } = await access.environment.platformClient();
+      await Promise.all(members.map(({ id }) => killMachine(access, id)));
+      await Promise.all(members.map(({ id }) => faults.start(id)));
+      const key = await ensureKeyPair(working, 'lab');
+      const messages = (await readMasterShares(store, fingerprint))?.messages ?? [];
+      const shares = await Promise.all(messages.map((message) => decryptMessage(message, key)));
+      const unsealed = await lab.quorate(['unseal', lab.environment, '--shares'], { input: `${shares.join('\n')}\n` });
+      expect(unsealed.exitCode, unsealed.text).toBe(0);
+      await healthy();
+    });
 });

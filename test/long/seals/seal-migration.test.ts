@@ -97,20 +97,21 @@ describe.each(CASES)('$engine moved from Shamir to $auto and back', ({ engine, a
     expect(text).not.toContain('must be replaced');
   });
 
-  test.runIf(auto === 'awskms')('stops at the first node if the key is unreachable, and can be undone', async () => {
-    if (kms) kms.mode = 'unreachable';
-    const stopped = await lab.tryDeploy({ variables: seal('auto') });
-    expect(stopped.exitCode).not.toBe(0);
-    expect(stopped.text).toContain('QRT-ENGINE-TIMEOUT');
-    expect(stopped.text).toContain('error fetching AWS KMS wrapping key information');
-    const status = await lab.status();
-    expect(status).toMatchObject({ voters: 3, failure_tolerance: 0, cluster_id: before.cluster_id });
-    await (await kv()).put('kept', { value: 'from the beginning' });
-    await lab.deploy(seal('shamir'));
-    expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, seal: { type: 'shamir' } });
-    expect(await seals()).toEqual(['shamir', 'shamir', 'shamir']);
-    if (kms) kms.mode = 'well';
-  });
+  if (auto === 'awskms')
+    test('stops at the first node if the key is unreachable, and can be undone', async () => {
+      if (kms) kms.mode = 'unreachable';
+      const stopped = await lab.tryDeploy({ variables: seal('auto') });
+      expect(stopped.exitCode).not.toBe(0);
+      expect(stopped.text).toContain('QRT-ENGINE-TIMEOUT');
+      expect(stopped.text).toContain('error fetching AWS KMS wrapping key information');
+      const status = await lab.status();
+      expect(status).toMatchObject({ voters: 3, failure_tolerance: 0, cluster_id: before.cluster_id });
+      await (await kv()).put('kept', { value: 'from the beginning' });
+      await lab.deploy(seal('shamir'));
+      expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, seal: { type: 'shamir' } });
+      expect(await seals()).toEqual(['shamir', 'shamir', 'shamir']);
+      if (kms) kms.mode = 'well';
+    });
 
   test('goes on from Shamir to the auto-seal after a deploy that was killed midway', async () => {
     await breakOff(seal('auto'), auto);

@@ -69,53 +69,55 @@ for (const kind of [SERVERS] as const) {
       expect(await rig.state('one')).toBe('gone');
     });
 
-    it.runIf(kind === 'nspawn')('makes and removes machines for Terraform, under for_each', async () => {
-      const terraform = async (...words: string[]) =>
-        (await execa('terraform', words, { cwd: join(dir, 'stacks/test') })).stdout;
-      const apply = async (names: string[]) => {
-        const app = new App({ outdir: dir });
-        const stack = new TerraformStack(app, 'test');
-        const each = TerraformIterator.fromList(names);
-        const userData = `#!/bin/sh\necho "it's ${each.key}" > /root/said\n`;
-        const { resource } = rig.server(stack, 'many', { name: each.key, zone: 'a', userData });
-        resource.forEach = each;
-        resource.lifecycle = { createBeforeDestroy: true };
-        const single = rig.server(stack, 'single', { name: `after-${names[0]}`, zone: 'a', userData: '' });
-        single.resource.lifecycle = { createBeforeDestroy: true };
-        new TerraformOutput(stack, 'address', { value: single.address });
-        new LocalBackend(stack, { path: join(dir, 'state') });
-        app.synth();
-        await terraform('init');
-        await terraform('apply', '-auto-approve');
-        return (await rig.list()).map(({ name }) => name).sort();
-      };
-      expect(await apply(['a', 'b'])).toEqual(['a', 'after-a', 'b']);
-      expect(await rig.list()).toContainEqual({
-        id: expect.any(String),
-        name: 'after-a',
-        address: await terraform('output', '-raw', 'address'),
+    if (kind === 'nspawn')
+      it('makes and removes machines for Terraform, under for_each', async () => {
+        const terraform = async (...words: string[]) =>
+          (await execa('terraform', words, { cwd: join(dir, 'stacks/test') })).stdout;
+        const apply = async (names: string[]) => {
+          const app = new App({ outdir: dir });
+          const stack = new TerraformStack(app, 'test');
+          const each = TerraformIterator.fromList(names);
+          const userData = `#!/bin/sh\necho "it's ${each.key}" > /root/said\n`;
+          const { resource } = rig.server(stack, 'many', { name: each.key, zone: 'a', userData });
+          resource.forEach = each;
+          resource.lifecycle = { createBeforeDestroy: true };
+          const single = rig.server(stack, 'single', { name: `after-${names[0]}`, zone: 'a', userData: '' });
+          single.resource.lifecycle = { createBeforeDestroy: true };
+          new TerraformOutput(stack, 'address', { value: single.address });
+          new LocalBackend(stack, { path: join(dir, 'state') });
+          app.synth();
+          await terraform('init');
+          await terraform('apply', '-auto-approve');
+          return (await rig.list()).map(({ name }) => name).sort();
+        };
+        expect(await apply(['a', 'b'])).toEqual(['a', 'after-a', 'b']);
+        expect(await rig.list()).toContainEqual({
+          id: expect.any(String),
+          name: 'after-a',
+          address: await terraform('output', '-raw', 'address'),
+        });
+        expect(await apply(['b', 'c'])).toEqual(['after-b', 'b', 'c']);
+        await rig.destroy('c');
+        expect(await apply(['b', 'c'])).toContain('c');
+        await rig.booted('c');
+        expect(await rig.run('c', 'cat /root/said')).toBe("it's c");
+        await terraform('destroy', '-auto-approve');
+        expect(await rig.list()).toEqual([]);
       });
-      expect(await apply(['b', 'c'])).toEqual(['after-b', 'b', 'c']);
-      await rig.destroy('c');
-      expect(await apply(['b', 'c'])).toContain('c');
-      await rig.booted('c');
-      expect(await rig.run('c', 'cat /root/said')).toBe("it's c");
-      await terraform('destroy', '-auto-approve');
-      expect(await rig.list()).toEqual([]);
-    });
 
-    it.runIf(kind === 'nspawn')('ends when its test is killed', async () => {
-      const script = `const { startRig } = await import('${new URL('../../support/stock/rig.ts', import.meta.url)}');
+    if (kind === 'nspawn')
+      it('ends when its test is killed', async () => {
+        const script = `const { startRig } = await import('${new URL('../../support/stock/rig.ts', import.meta.url)}');
         const rig = await startRig({ kind: 'nspawn' });
         await rig.create({ name: 'left', userData: '' });
         process.stdout.write(rig.dir);`;
-      const test = execa(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
-        reject: false,
+        const test = execa(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
+          reject: false,
+        });
+        const left = String(await once(test.stdout, 'data'));
+        expect(existsSync(left)).toBe(true);
+        test.kill('SIGKILL');
+        await expect.poll(() => existsSync(left)).toBe(false);
       });
-      const left = String(await once(test.stdout, 'data'));
-      expect(existsSync(left)).toBe(true);
-      test.kill('SIGKILL');
-      await expect.poll(() => existsSync(left)).toBe(false);
-    });
   });
 }

@@ -58,13 +58,14 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
     });
   });
 
-  test.runIf(all)('a copy of its directory under another name cannot be taken down, even by force', async () => {
-    const site = open();
-    await harmless(site, 'stack of a copy', async () => {
-      expectRefused(await site.quorate('down', '--yes', '--force'), 'QRT-FOREIGN-STORE', `environment ${site.name},`);
-      expectRefused(await site.quorate('step-down'), 'QRT-FOREIGN-STORE');
+  if (all)
+    test('a copy of its directory under another name cannot be taken down, even by force', async () => {
+      const site = open();
+      await harmless(site, 'stack of a copy', async () => {
+        expectRefused(await site.quorate('down', '--yes', '--force'), 'QRT-FOREIGN-STORE', `environment ${site.name},`);
+        expectRefused(await site.quorate('step-down'), 'QRT-FOREIGN-STORE');
+      });
     });
-  });
 
   test('another platform is refused, and changing the stack back leaves nothing to do', async () => {
     const site = open();
@@ -81,22 +82,23 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
     });
   });
 
-  test.runIf(all)('it can be renamed and renamed back, and keeps its machines', async () => {
-    const site = open();
-    const [voters, name] = [await site.serving(), `${site.name}-eu`];
-    expect((await site.quorate('rename', name)).exitCode).toBe(0);
-    const back = site.edit({ id: name });
-    try {
-      expect(await site.deployed()).toContain('nothing to do');
-      expect((await site.terraform('apply')).text).toContain('No changes.');
-      expect((await site.quorate('peers')).text).toContain(voters[0]);
-      // Advice quotes the name that it was created with.
-      expect((await site.lab.quorate(['diff', site.name])).exitCode).toBe(0);
-    } finally {
-      expect((await site.quorate('rename', site.name)).exitCode).toBe(0);
-      back();
-      rmSync(`${site.lab.store}-eu`, { recursive: true, force: true });
-    }
-    expect(readFileSync(join(site.lab.dir, 'cdktf.json'), 'utf8')).not.toContain('renamed');
-  });
+  if (all)
+    test('it can be renamed and renamed back, and keeps its machines', async () => {
+      const site = open();
+      const [voters, name] = [await site.serving(), `${site.name}-eu`];
+      expect((await site.quorate('rename', name)).exitCode).toBe(0);
+      const back = site.edit({ id: name });
+      try {
+        expect(await site.deployed()).toContain('nothing to do');
+        expect((await site.terraform('apply')).text).toContain('No changes.');
+        expect((await site.quorate('peers')).text).toContain(voters[0]);
+        // Advice quotes the name that it was created with.
+        expect((await site.lab.quorate(['diff', site.name])).exitCode).toBe(0);
+      } finally {
+        expect((await site.quorate('rename', site.name)).exitCode).toBe(0);
+        back();
+        rmSync(`${site.lab.store}-eu`, { recursive: true, force: true });
+      }
+      expect(readFileSync(join(site.lab.dir, 'cdktf.json'), 'utf8')).not.toContain('renamed');
+    });
 }

@@ -1,0 +1,38 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+// @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
+import { summarize } from '../../../scripts/setup/test-report.mjs';
+import { ROOT } from '../imports.js';
+import { type Outcome, outcomeOf } from './results.js';
+import type { Suite } from './shards.js';
+
+interface SuiteRun {
+  readonly outcome: Outcome;
+  readonly seconds: number;
+  /** The failed tests with their errors. */
+  readonly failures: string;
+}
+
+/** Runs one suite in its own vitest, and prints each line of that with the suite's name. */
+export async function runSuite(suite: Suite, options: readonly string[], cancelSignal: AbortSignal): Promise<SuiteRun> {
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
+  const report = join(dir, 'report.json');
+  const reporters = ['--reporter=verbose', '--reporter=json', `--outputFile.json=${report}`];
+  const started = performance.now();
+  const vitest = execa(join(ROOT, 'node_modules/.bin/vitest'), ['run', suite.file, ...reporters, ...options], {
+    cwd: ROOT,
+    env: { QUORATE_TEST_ALL: '1', ...suite.env },
+    stdin: 'ignore',
+    all: true,
+    buffer: false,
+    reject: false,
+    cancelSignal,
+  });
+  for await (const line of vitest.iterable({ from: 'all' })) process.stdout.write(`[${suite.name}] ${line}\n`);
+  const summary = summarize(report, (await vitest).exitCode ?? 1);
+  rmSync(dir, { recursive: true });
+  const seconds = Math.ceil((performance.now() - started) / 1_000);
+  return { outcome: outcomeOf(summary), seconds, failures: summary.failures };
+}

@@ -1,0 +1,130 @@
+// The shards of the long tier: each directory of `test/long`, and the suites that run once more with other settings.
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ROOT } from '../imports.js';
+
+/** Without settings, labs run Vault 1.21 as processes, with a transit seal, and servers are containers. */
+const SETTINGS = {
+  openbao: { QUORATE_TEST_ENGINE: 'openbao' },
+  vault2: { QUORATE_TEST_ENGINE: 'vault2' },
+  peers: { QUORATE_TEST_SEAL: 'peers' },
+  transit: { QUORATE_TEST_SEAL: 'transit' },
+  nspawn: { QUORATE_TEST_MACHINES: 'nspawn' },
+  qemu: { QUORATE_TEST_SERVERS: 'qemu' },
+} as const;
+
+/** A test file, relative to `test/` and without its extension, and its settings. */
+type Entry = readonly [path: string, ...settings: (keyof typeof SETTINGS)[]];
+
+/** Suites that run with these settings instead of the default ones. */
+const ALTERNATES: readonly Entry[] = [
+  ['long/crashes/lost-reply', 'openbao', 'peers'],
+  ['long/crashes/smoke', 'openbao', 'peers'],
+  ['long/large/upgrade', 'openbao', 'peers'],
+  ['long/peer-seal/peer-seal', 'nspawn'],
+  ['long/power/power', 'openbao', 'peers', 'nspawn'],
+  ['long/random-troubles/troubles', 'openbao', 'peers'],
+  ['long/settings/audit', 'openbao'],
+];
+
+/** Further suites of each shard. Only Raft, seals and restores are worth a second engine. */
+const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
+  adoption: [['e2e/adopt']],
+  'mistakes-local': [['e2e/mistakes']],
+  'openbao-consistency': [
+    ['long/consistency/consistency', 'openbao'],
+    ['long/consistency/servers', 'openbao'],
+  ],
+  'openbao-repairs': [
+    ['long/large/compact', 'openbao', 'peers'],
+    ['long/repairs/outage', 'openbao', 'transit', 'nspawn'],
+    ['long/repairs/scale', 'openbao', 'peers'],
+  ],
+  'openbao-restores': [
+    ['long/failover/people', 'openbao'],
+    ['long/killed-commands/silent-restore', 'openbao'],
+    ['long/recovery/people', 'openbao'],
+    ['long/shares/shamir', 'openbao'],
+  ],
+  'openbao-rollouts': [
+    ['long/rollout-faults/losses', 'openbao', 'peers'],
+    ['long/rollouts/rollback', 'openbao', 'peers'],
+  ],
+  packages: [['e2e/hcl']],
+  parts: [
+    ['e2e/bundle', 'openbao'],
+    ['e2e/package', 'openbao'],
+    ['e2e/parts/agent/azure-seal'],
+    ['e2e/parts/agent/cloud'],
+    ['e2e/parts/agent/real-options'],
+    ['e2e/parts/drivers/sudo'],
+    ['e2e/parts/image/machine/bake'],
+    ['integration/agent/slow-upload'],
+    ['unit/custody/signer'],
+    ['unit/docs/aws-guide'],
+    ['unit/operations/store/move-store-crash'],
+    ['unit/platforms/aws/image/bake'],
+    ['unit/review/fuzz/canaries'],
+    ['unit/snapshots/copies/object-copies'],
+  ],
+  planner: [['unit/property/laws'], ['unit/property/non-voters']],
+  'qemu-hosts': [['long/hosts/lifecycle', 'openbao', 'qemu']],
+  'qemu-machines': [
+    ['long/servers/machines', 'openbao', 'qemu'],
+    ['long/servers/rig', 'openbao', 'qemu'],
+  ],
+  'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
+  scenarios: [['e2e/servers', 'openbao'], ['e2e/served', 'openbao'], ['e2e/vault-upgrade', 'openbao']],
+  trial: [['e2e/parts/sandbox/trial-unit']],
+  vault: [
+    ['e2e/day-two', 'nspawn'],
+    ['e2e/secrets'],
+    ['integration/lab', 'nspawn'],
+    ['integration/upgrade', 'nspawn'],
+  ],
+  vault2: [
+    ['e2e/day-two', 'vault2'],
+    ['integration/lab', 'vault2'],
+    ['integration/upgrade', 'vault2'],
+    ['long/shares/shamir', 'vault2'],
+  ],
+};
+
+/** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */
+const EXCLUSIVE = /\bqemu\b|^integration\/upgrade\b|^long\/large\/upgrade\b/;
+
+/** One test file with its settings. */
+export interface Suite {
+  /** Path and settings: the key of its result. */
+  readonly id: string;
+  readonly shard: string;
+  /** `SHARD/FILE`, which selects it on the command line. */
+  readonly name: string;
+  /** Relative to the project. */
+  readonly file: string;
+  readonly env: Readonly<Record<string, string>>;
+  /** Whether no other suite may run at the same time. */
+  readonly isExclusive: boolean;
+}
+
+function suiteOf(shard: string, entry: Entry): Suite {
+  const [path, ...settings] = entry;
+  const id = entry.join(' ');
+  const env = Object.assign({}, ...settings.map((setting) => SETTINGS[setting]));
+  const name = `${shard}/${basename(path)}`;
+  return { id, shard, name, file: `test/${path}.test.ts`, env, isExclusive: EXCLUSIVE.test(id) };
+}
+
+function suitesInDirectories(): Suite[] {
+  const defaults = readdirSync(join(ROOT, 'test/long'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.test.ts'))
+    .map((file): Entry => [`long/${file.replace('.test.ts', '')}`])
+    .filter(([path]) => !ALTERNATES.some(([alternate]) => alternate === path));
+  return [...defaults, ...ALTERNATES].map((entry) => suiteOf(entry[0].split('/')[1] ?? '', entry));
+}
+
+/** All suites of the tier, by shard. */
+export const SUITES: readonly Suite[] = [
+  ...suitesInDirectories(),
+  ...Object.entries(REPEATS).flatMap(([shard, entries]) => entries.map((entry) => suiteOf(shard, entry))),
+].sort((a, b) => a.shard.localeCompare(b.shard, 'en') || a.id.localeCompare(b.id, 'en'));
