@@ -14,7 +14,7 @@ export { type ProgramFile, provision } from './machine/provision.js';
 export { downloadOn, putOn, type Runner, runOn, waitForSession } from './machine/remote.js';
 export { billOfMaterials } from './machine/sbom.js';
 export { runSteps, type Step } from './machine/steps.js';
-export { bringPackages, CARRIED, installPackages, missingPackages } from './machine/stock-packages.js';
+export { bringPackages, CARRIED, CARRIED_13, installPackages, missingPackages } from './machine/stock-packages.js';
 export { exportCaches, importCaches } from './offline/transfer.js';
 export { type AcquiredEngine, type BakeSources, bakeProcessImage, imageDir } from './process/bake.js';
 export { draftOf, removeAbandonedDrafts } from './process/drafts.js';

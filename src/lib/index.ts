@@ -7,7 +7,7 @@ export {
   writeFileAtomically,
 } from './atomic-file.js';
 export { isBindable } from './bindable.js';
-export { cacheDirectory } from './cache-directory.js';
+export { cacheDirectory, unusedEntries } from './cache-directory.js';
 export { type AccessToken, cachedToken } from './cached-token.js';
 export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { sha256Of } from '../../lib/index.js';
+import { sha256Of, unusedEntries } from '../../lib/index.js';
 import {
   type Architecture,
   type BaseSystem,
@@ -11,6 +11,7 @@ import {
   QuorateError,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
+import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { program } from './program.js';
 
 /** Packages that every machine has, wherever it runs. */
@@ -48,6 +49,8 @@ export function baseRecipe(architecture: Architecture, more: readonly string[] =
 const nameOf = (architecture: Architecture, more?: readonly string[], system?: BaseSystem): string =>
   baseRecipe(architecture, more, system).slice('sha256:'.length);
 
+const LAST_USED = 'last-used';
+
 const record = z.object({ sha256: z.string(), packages: z.record(z.string(), z.string()) });
 
 /** An unpacked Debian system that images are made from. */
@@ -74,12 +77,27 @@ export async function debianBase(
   more: readonly string[] = [],
   system: BaseSystem = {},
 ): Promise<Base> {
-  return await kept(cache, nameOf(architecture, more, system), async (draft) => {
+  const base = await kept(cache, nameOf(architecture, more, system), async (draft) => {
     const archive = join(draft, 'base.tar');
     await debootstrap(archive, suiteOf(system), architecture, more, signal);
     await unpack(archive, draft, await sha256Of(archive), signal);
     await rm(archive);
   });
+  // A cache that cannot be pruned must not fail a bake.
+  if (system.updated) await pruneDatedBases(cache, base).catch(() => undefined);
+  return base;
+}
+
+/** Each `upgrade --base` adds a dated base. Other bases have no marker and stay: an offline site may have imported them. */
+async function pruneDatedBases(cache: string, inUse: Base): Promise<void> {
+  await writeFile(join(dirname(inUse.root), LAST_USED), `${new Date().toISOString()}\n`);
+  await removeAbandonedDrafts(cache);
+  for (const dir of await unusedEntries(cache, LAST_USED)) {
+    // Renamed first, so that no bake finds half a system.
+    const draft = await draftOf(dir);
+    await rename(dir, draft);
+    await rm(draft, { recursive: true });
+  }
 }
 
 /**

@@ -1,4 +1,4 @@
-import { BASE_PACKAGES, CARRIED } from '../../image/index.js';
+import { BASE_PACKAGES, CARRIED, CARRIED_13 } from '../../image/index.js';
 import { type Architecture, type BaseSystem, digestOf, USUAL_DEBIAN } from '../../schema/index.js';
 import { AMAZON_SET_UP } from './image/amazon-machine.js';
 
@@ -32,12 +32,16 @@ export function baseOf(
   return baseImageId ? { id: baseImageId } : debianAmi(architecture, system);
 }
 
+/** Released images have these packages for Debian 13, but not in their digest. Adding them would replace every machine. */
+const RELEASED_CARRIED_13 = 'sha256:b44e58b453ca95865f1d7dfadbbd94ecb7e9577a6d2b2b7a9ceefe7521502ebb';
+
 /** Digest of what images on EC2 are made from; part of each image's own digest. */
 export function amiRecipe(baseImageId: string | null | undefined, architecture: Architecture): string {
   return digestOf({
     base: baseOf(baseImageId, architecture),
     packages: BASE_PACKAGES,
     carried: CARRIED[architecture],
+    ...(digestOf(CARRIED_13) !== RELEASED_CARRIED_13 && { carried13: CARRIED_13[architecture] }),
     setUp: AMAZON_SET_UP,
   });
 }

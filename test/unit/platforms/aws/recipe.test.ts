@@ -1,0 +1,17 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { CARRIED, CARRIED_13 } from '../../../../src/image/index.js';
+import { amiRecipe } from '../../../../src/platforms/aws/recipe.js';
+
+test("the AMI's recipe is the released one: a change replaces every machine", () => {
+  expect(amiRecipe(null, 'amd64')).toBe('sha256:d46ef84586d6e309fb3dd175f297b02909c2b2f81cd4a2da852efae044c8ec06');
+});
+
+test.each([
+  [12, CARRIED],
+  [13, CARRIED_13],
+])('another package for Debian %d changes the recipe', (_, packages) => {
+  const before = amiRecipe(null, 'arm64');
+  Reflect.set(packages.arm64, 'other.deb', 'f'.repeat(64));
+  onTestFinished(() => void Reflect.deleteProperty(packages.arm64, 'other.deb'));
+  expect(amiRecipe(null, 'arm64')).not.toBe(before);
+});
