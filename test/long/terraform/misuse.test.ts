@@ -47,7 +47,7 @@ describe('a stack that cannot be deployed', () => {
     [
       'a seal that nobody knows',
       { QUORATE_LAB_SEAL: 'wax' },
-      /QUORATE_LAB_SEAL is static, transit, shamir or shamir-after-transit, received "wax"/,
+      /QUORATE_LAB_SEAL is static, peers, transit, shamir or shamir-after-transit, received "wax"/,
     ],
     [
       'machines that nobody knows',
