@@ -192,7 +192,7 @@ async function buildPrograms(draft) {
     { partSources },
     { onDemandAws },
     { writeDeclarations },
-    { licencesOf },
+    { licencesOf, sbomOf },
     { asScripts },
     { pureSources },
   ] = await Promise.all([
@@ -201,13 +201,11 @@ async function buildPrograms(draft) {
     import('./setup/agent-parts.mjs'),
     import('./setup/on-demand-aws.mjs'),
     import('./setup/declarations.mjs'),
-    import('./setup/licences.mjs'),
+    import('./setup/bundled-libraries.mjs'),
     import('./setup/as-scripts.mjs'),
     import('./setup/pure-sources.mjs'),
   ]);
-  const made = await Promise.all([
-    build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
-    build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
+  const agent = [
     buildAgent(join(draft, 'agent')),
     ...partSources.map(([name, contents]) =>
       build({
@@ -216,6 +214,11 @@ async function buildPrograms(draft) {
         outfile: join(draft, 'agent', `${name}.cjs`),
       }),
     ),
+  ];
+  const made = await Promise.all([
+    build({ ...OPTIONS, entryPoints: PROGRAMS, outdir: draft }),
+    build({ ...OPTIONS, entryPoints: LAUNCHERS, outdir: draft, plugins: [pureSources] }),
+    ...agent,
     build({ ...REQUIRING, entryPoints: SCRIPTS, outdir: draft }),
     build({
       ...OPTIONS,
@@ -241,6 +244,10 @@ async function buildPrograms(draft) {
   ]);
   const metafiles = made.flatMap((result) => result?.metafile ?? []);
   writeFileSync(join(draft, 'THIRD-PARTY-LICENSES.txt'), licencesOf(metafiles, root));
+  writeFileSync(join(draft, 'sbom.cdx.json'), sbomOf('quorate', metafiles, root));
+  const agentMetafiles = (await Promise.all(agent)).map(({ metafile }) => metafile);
+  // Outside the agent's directory, whose files are part of every image's digest.
+  writeFileSync(join(draft, 'agent.cdx.json'), sbomOf('quorate-agent', agentMetafiles, root));
 }
 
 /** Removes what killed runs of this script have left. */
@@ -279,7 +286,7 @@ function replaceDist(draft) {
 function collectAssets(draft) {
   const dir = join(draft, 'assets');
   mkdirSync(dir, { recursive: true });
-  for (const name of ['balancer.mjs', 'fence.mjs', 'metadata.mjs', 'provider.mjs', 'provider.cjs']) {
+  for (const name of ['agent.cdx.json', 'balancer.mjs', 'fence.mjs', 'metadata.mjs', 'provider.mjs', 'provider.cjs']) {
     cpSync(join(draft, name), join(dir, name));
   }
   cpSync(join(draft, 'agent'), join(dir, 'agent'), { recursive: true });

@@ -18,6 +18,9 @@ jobs:
     container: &debian
       image: node:20-bookworm
       options: --privileged --cgroupns=host --init
+      # Test machines keep their changes here. Linux refuses that on the container's own root, which is an overlay.
+      volumes:
+        - /tmp
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/set-up
@@ -38,6 +41,13 @@ jobs:
       - run: node bin/quorate.mjs engine fetch openbao@2.6.2 openbao@2.7.2
       # On macOS these tests use the host itself instead of the simulated Mac.
       - run: npx vitest run test/e2e/mac.test.ts test/e2e/parts/os.test.ts
+
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - run: npm run audit
 
   shards:
     if: github.event_name != 'push'

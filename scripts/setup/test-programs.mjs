@@ -1,11 +1,14 @@
 // What each tier of the tests needs besides Node.js. Tests are skipped for what cannot be had; in CI that is a failure.
-import { readFileSync } from 'node:fs';
+import { readFileSync, statfsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root, runQuorate } from './child.mjs';
 import { fromCondaForge } from './conda-forge.mjs';
 import { installAwsBindings, installTools } from './dependencies.mjs';
 import { installKeycloak } from './keycloak.mjs';
 import { installMachinePackages } from './machine-packages.mjs';
+
+const OVERLAYFS_SUPER_MAGIC = 0x794c7630;
 
 const OPENBAO = ['openbao@2.7.2', 'openbao@2.6.2'];
 /** Vault comes in seconds only where its vendor or conda-forge can be reached. */
@@ -25,6 +28,12 @@ const NEWEST = [
 export async function installFor(tier, env = process.env) {
   await installAwsBindings();
   if (tier === 'quick') return await runQuorate(['engine', 'fetch', ...OPENBAO, ...(env.CI === 'true' ? VAULT : [])]);
+  if (process.getuid?.() === 0 && statfsSync(tmpdir()).type === OVERLAYFS_SUPER_MAGIC) {
+    process.stderr.write(
+      `${tmpdir()} is on an overlay, where test machines cannot keep their changes. Mount a volume there, or set TMPDIR to a short path on another file system.\n`,
+    );
+    return 1;
+  }
   // Not at its first use, which two suites would share.
   await installTools('cdktf');
   await installMachinePackages();

@@ -36,6 +36,19 @@ test("the agent has not changed, which would replace every user's machines", () 
   );
 });
 
+test('the SBOMs of the package and of the agent name the libraries in their bundles, as the lock file has them', () => {
+  const json = (file: string) => JSON.parse(readFileSync(path.join(lab.dir, file), 'utf8'));
+  const listedIn = (file: string): string[] => json(file).components.map(({ purl }: { purl: string }) => purl);
+  const { packages } = json('package-lock.json');
+  const purlOf = (name: string) => `pkg:npm/${name}@${packages[`node_modules/${decodeURIComponent(name)}`].version}`;
+  const [all, agent] = [listedIn('dist/sbom.cdx.json'), listedIn('dist/assets/agent.cdx.json')];
+  expect(agent).toEqual(expect.arrayContaining(['ssh2', 'zod', '%40aws-sdk/client-s3'].map(purlOf)));
+  expect(all).toEqual(expect.arrayContaining([...agent, ...['openpgp', 'undici', 'listr2'].map(purlOf)]));
+  expect(agent).not.toContain(purlOf('listr2'));
+  expect(all).not.toContain(purlOf('vitest'));
+  expect(new Set(all).size).toBe(all.length);
+});
+
 test("the agent's part with the clients of AWS has those of S3, STS and CloudWatch", () => {
   const part = createRequire(import.meta.url)(path.join(lab.dir, 'dist/assets/agent/storage.cjs'));
   const used = ['S3Client', 'Upload', 'STSClient', 'AssumeRoleCommand', 'CloudWatchClient', 'PutMetricDataCommand'];

@@ -203,7 +203,7 @@ class Bake {
       installed: this.installed,
     };
     const manifest: ImageManifest = { ...this.manifest(), machine };
-    const bill = `${JSON.stringify(billOfMaterials(manifest, machine), null, 2)}\n`;
+    const bill = `${JSON.stringify(billOfMaterials(manifest, machine, this.bake.assets), null, 2)}\n`;
     const files = { [ROOT_FILE]: content, [SBOM_FILE]: hexSha256(bill) };
     await writeFile(join(this.draft, SBOM_FILE), bill);
     await writeFile(join(this.draft, 'manifest.json'), `${JSON.stringify({ ...manifest, files }, null, 2)}\n`);

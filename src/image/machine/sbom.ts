@@ -1,10 +1,21 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
 import type { ImageManifest } from '../../schema/index.js';
 
-/** Everything that an image is made of, as CycloneDX 1.6 (JSON). It does not contain the time of the bake. */
+const agentSbom = z.object({ components: z.array(z.unknown()) });
+
+/**
+ * Everything that an image is made of, as CycloneDX 1.6 (JSON). It does not contain the time of the bake.
+ *
+ * @param assets the directory with the agent, and with the list of the libraries that are bundled in it
+ */
 export function billOfMaterials(
   { digest, engine, agent, plugins = [] }: ImageManifest,
   { packages, node }: Pick<NonNullable<ImageManifest['machine']>, 'packages' | 'node'>,
+  assets: string,
 ): unknown {
+  const libraries = agentSbom.parse(JSON.parse(readFileSync(join(assets, 'agent.cdx.json'), 'utf8'))).components;
   return {
     bomFormat: 'CycloneDX',
     specVersion: '1.6',
@@ -27,6 +38,7 @@ export function billOfMaterials(
         ),
       ),
       component('application', 'quorate-agent', agent.sha256.slice(0, 12), agent.sha256),
+      ...libraries,
       component('application', 'node', node.version, node.sha256, `pkg:generic/node@${node.version}`),
       ...Object.entries(packages).map(([name, version]) => ({
         type: 'library',

@@ -46,7 +46,7 @@ else
 async function run(suites: readonly SuiteStatus[]): Promise<void> {
   const commit = headOf(ROOT) ?? '';
   const changedAtStart = changedSince(ROOT, commit);
-  if (suites.length > 0 && (await installFor('long')) !== 0) command.error('The engines could not be installed.');
+  if (suites.length > 0 && (await installFor('long')) !== 0) command.error('The set-up failed: see above.');
   const interrupt = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupt.abort());
   const secondsLeft = () => (interrupt.signal.aborted ? -1 : (options.budget ?? Infinity) - process.uptime());

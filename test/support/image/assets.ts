@@ -14,6 +14,7 @@ export function locked(version: string, ...artefacts: readonly string[]) {
 
 export const FILES = {
   'agent/agent.cjs': 'the agent',
+  'agent.cdx.json': JSON.stringify({ components: [{ type: 'library', name: 'ssh2', version: '1.17.0' }] }),
   'templates/engine.hcl.hbs': 'the template',
   'engines/lock.json': JSON.stringify({
     engines: [locked('1.21.4', 'dd'), locked('1.21.1', 'aa', 'bb'), locked('1.19.0', 'cc')],

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -54,7 +54,7 @@ const BOOT_MS = 900_000;
 export async function startRig({ kind }: { readonly kind: Kind }) {
   await (kind === 'qemu' ? stockDisk() : stockRoot('debian-12'));
   // Not below the test's own directory: paths of sockets are short, and whoever removes that directory must meet no mounts.
-  const dir = await mkdtemp('/tmp/quorate-rig-');
+  const dir = await mkdtemp(join(tmpdir(), 'quorate-rig-'));
   // In a session of its own, so that it can clear up after a signal to the test's whole group.
   const keeper = execa(process.execPath, ['--import', TSX, KEEPER, kind, dir], { detached: true });
   const [line] = await Promise.race([once(keeper.stdout, 'data'), keeper.then(() => ['the rig has ended'])]);

@@ -215,7 +215,7 @@ export class BuilderBake {
     const request = { assets, engineFile: manifest.engine.file, programs, ...(staged && { put: staged.put }) };
     await provision(session, request, signal);
     await prepareForAmazon(session, signal);
-    const bill = `${JSON.stringify(billOfMaterials(manifest, { packages, node }), null, 2)}\n`;
+    const bill = `${JSON.stringify(billOfMaterials(manifest, { packages, node }, assets), null, 2)}\n`;
     const file = { path: join(MACHINE_PROGRAM, 'sbom.cdx.json'), mode: 0o644, sha256: hexSha256(bill), content: bill };
     await putOn(session, file, signal);
   }

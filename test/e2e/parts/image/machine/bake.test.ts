@@ -128,8 +128,10 @@ describe.skipIf(!HAS_MACHINES)('a baked machine', () => {
     }
     const bill = JSON.parse(readFileSync(join(image.path, 'sbom.cdx.json'), 'utf8'));
     const names = bill.components.map(({ name }: { name: string }) => name);
-    expect(names).toEqual(expect.arrayContaining(['vault', 'quorate-agent', 'node', 'openssh-server', 'systemd']));
-    expect(bill.components).toHaveLength(3 + Object.keys(condition.manifest.machine?.packages ?? {}).length);
+    expect(names).toEqual(
+      expect.arrayContaining(['vault', 'quorate-agent', 'ssh2', 'node', 'openssh-server', 'systemd']),
+    );
+    expect(bill.components).toHaveLength(4 + Object.keys(condition.manifest.machine?.packages ?? {}).length);
   });
 
   it.each(EVERYTHING ? STEPS : ['set it up'])(

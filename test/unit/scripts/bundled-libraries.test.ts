@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
-import { licencesOf } from '../../../scripts/setup/licences.mjs';
+import { licencesOf } from '../../../scripts/setup/bundled-libraries.mjs';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 test('the licence of every bundled package is in the text, once', async () => {
