@@ -7,10 +7,10 @@ import { reviewWorkflow } from '../../../src/cli/init/review-workflow.js';
 import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
 import { cacheDirectory } from '../../../src/lib/index.js';
 import { CHECKOUT } from '../../support/package/project.js';
+import { SHELLCHECK } from '../../support/shell-scripts.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const ACTIONLINT = join(cacheDirectory(), 'actionlint-1.7.12/bin/actionlint');
-const SHELLCHECK = join(cacheDirectory(), 'shellcheck-0.10.0/bin/shellcheck');
 const run = execa({ cwd: CHECKOUT, reject: false, all: true });
 const filesIn = (dir: string) => readdirSync(join(CHECKOUT, dir)).map((name) => join(dir, name));
 
@@ -27,8 +27,8 @@ describe.runIf(process.env['CI'] || existsSync(ACTIONLINT))('the linters accept'
     expect(await run(ACTIONLINT, ['-shellcheck', SHELLCHECK, ...files])).toMatchObject({ all: '', exitCode: 0 });
   });
 
-  test('the scripts for releases and trials', async () => {
-    expect(await run(SHELLCHECK, ['scripts/release.sh', ...filesIn('scripts/trials')])).toMatchObject({
+  test('the scripts for CI, releases and trials', async () => {
+    expect(await run(SHELLCHECK, ['.ci/run', 'scripts/release.sh', ...filesIn('scripts/trials')])).toMatchObject({
       all: '',
       exitCode: 0,
     });
