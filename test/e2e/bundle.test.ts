@@ -5,9 +5,6 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { THIS_BUILD } from '../../src/cluster/spec/build.js';
-import { readImageInputs } from '../../src/image/inputs.js';
-import { imageDigestOf } from '../../src/schema/index.js';
-import { EVERYTHING } from '../support/everything.js';
 import { sha256 } from '../support/image/assets.js';
 import { Lab } from '../support/labs/lab.js';
 import { changeImage } from '../support/labs/other-image.js';
@@ -54,28 +51,6 @@ test("the agent's part with the clients of AWS has those of S3, STS and CloudWat
   const used = ['S3Client', 'Upload', 'STSClient', 'AssumeRoleCommand', 'CloudWatchClient', 'PutMetricDataCommand'];
   for (const name of used) expect(part[name], name).toBeTypeOf('function');
 });
-
-test.runIf(EVERYTHING)(
-  "edits to status, review, planner, CLI and schemas keep the image's digest, and one to the protocol changes it",
-  async () => {
-    const engine = { name: 'vault', version: '1.21.4', sha256: '0'.repeat(64) } as const;
-    const digest = () => imageDigestOf(readImageInputs(path.join(lab.dir, 'dist/assets'), 'stock', engine));
-    const edit = async (...dirs: string[]) => {
-      for (const dir of dirs.map((name) => path.join(lab.dir, 'src', name))) {
-        const sources = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
-        for (const name of sources) appendFileSync(path.join(dir, name), 'globalThis.wasEdited = true;\n');
-      }
-      expect((await synth()).exitCode).toBe(0);
-    };
-    const before = digest();
-    await edit('cluster', 'operations/status', 'review', 'cli', 'schema');
-    expect(readFileSync(path.join(lab.dir, 'dist/provider.cjs'), 'utf8').includes('wasEdited')).toBe(true);
-    expect(digest()).toBe(before);
-    await edit('protocol');
-    expect(digest()).not.toBe(before);
-  },
-  300_000,
-);
 
 test('a bundled command finds everything that it loads, also CommonJS packages', async () => {
   const { exitCode, stdout } = await lab.quorate(['engine', 'list', '--json']);

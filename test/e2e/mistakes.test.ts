@@ -72,7 +72,7 @@ describe('ordinary mistakes with a cluster on the local host', () => {
     });
   });
 
-  test.each(seeds(1))('the random mistakes of seed %d cost nothing', async (seed) => {
+  test.each(seeds())('the random mistakes of seed %d cost nothing', async (seed) => {
     await playSequence(site, seed);
   });
 

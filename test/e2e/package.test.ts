@@ -1,10 +1,8 @@
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
-import { execa } from 'execa';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { EVERYTHING } from '../support/everything.js';
 import { CHECKOUT, followReadme, MAIN, Project, pack } from '../support/package/project.js';
 
 const MOST_BYTES = 120e6;
@@ -137,21 +135,4 @@ describe('the package, installed into an empty project', () => {
     const { exitCode, text } = await project.run('unshare', ['--mount', 'sh', '-c', readOnly, 'sh', ...command]);
     expect(exitCode, text).toBe(2);
   });
-});
-
-test.runIf(EVERYTHING)('the files for images are the same wherever the package is built', async () => {
-  const project = new Project();
-  try {
-    // Where a package manager builds a dependency that it got from a repository.
-    const elsewhere = path.join(project.dir, 'node_modules/quorate');
-    mkdirSync(elsewhere, { recursive: true });
-    for (const name of ['bin', 'engines', 'package-lock.json', 'package.json', 'scripts', 'src', 'stacks', 'templates'])
-      cpSync(path.join(CHECKOUT, name), path.join(elsewhere, name), { recursive: true });
-    symlinkSync(path.join(CHECKOUT, 'node_modules'), path.join(elsewhere, 'node_modules'));
-    for (const dir of [CHECKOUT, elsewhere]) await execa('node', ['scripts/bundle.mjs'], { cwd: dir });
-    const assets = (dir: string) => JSON.parse(readFileSync(path.join(dir, 'dist/assets/assets.json'), 'utf8'));
-    expect(assets(elsewhere)).toEqual(assets(CHECKOUT));
-  } finally {
-    project.remove();
-  }
 });

@@ -3,17 +3,10 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundle } from '../../src/custody/index.js';
 import { httpText } from '../../src/lib/index.js';
-import { EVERYTHING } from '../support/everything.js';
 import { stock, stockBinary, stockEnvironment } from '../support/labs/stock-client.js';
 import { HAS_VOLUMES } from '../support/troubles/host.js';
 import { Scene } from '../support/troubles/scene.js';
-import {
-  foreignRotation,
-  fullAuditVolume,
-  orphanedTerraform,
-  sealedNamespace,
-  twoSealed,
-} from '../support/troubles/unserved.js';
+import { foreignRotation, fullAuditVolume } from '../support/troubles/unserved.js';
 
 describe('healthy means that clients are served', { timeout: 600_000 }, () => {
   let scene: Scene;
@@ -51,32 +44,6 @@ describe('healthy means that clients are served', { timeout: 600_000 }, () => {
 
   test.runIf(HAS_VOLUMES)('a leader that cannot write its audit log hands over, and is named', () =>
     fullAuditVolume(scene),
-  );
-
-  test.runIf(EVERYTHING)('plans warn of namespaces with their own seal, and status lists the sealed ones', () =>
-    sealedNamespace(scene),
-  );
-
-  test.runIf(EVERYTHING)('a secret in a namespace is restored from a snapshot', async () => {
-    const { lab, access } = scene;
-    const root = await access.admin((await scene.member('active')).address);
-    await root.write('sys/namespaces/shop', {});
-    const shop = root.inNamespace('shop');
-    await shop.mounts.enable('kv', { type: 'kv' });
-    await shop.write('kv/db', { password: 'kept' });
-    expect((await lab.quorate(['snapshot', 'take', lab.environment])).exitCode).toBe(0);
-    await shop.remove('kv/db');
-    const { stdout, text } = await lab.quorate(['secret', 'restore', lab.environment, 'shop/kv/db', '--json']);
-    expect(stdout, text).toContain('"restored": [\n    "shop/kv/db"');
-    expect(await shop.read('kv/db')).toEqual({ password: 'kept' });
-  });
-
-  test.runIf(EVERYTHING)('after two nodes are sealed by hand, heal leaves them and a deploy unseals them', () =>
-    twoSealed(scene),
-  );
-
-  test.runIf(EVERYTHING)('status and the next deploy name the Terraform of a killed deploy', () =>
-    orphanedTerraform(scene),
   );
 
   test('the cluster is healthy afterwards, and no client has read an old value', () => scene.expectWhole());

@@ -1,12 +1,10 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../src/schema/index.js';
-import { EVERYTHING } from '../support/everything.js';
 import type { Outcome } from '../support/labs/lab.js';
 import { MOUNT } from '../support/labs/lab-access.js';
 import { NumberedWrites } from '../support/labs/numbered-writes.js';
 import { sharedLab } from '../support/labs/shared-lab.js';
 import { fewestLive, type Sighting, VoterWatch } from '../support/labs/voter-watch.js';
-import { edits } from './vault-upgrade/edits.js';
 import { NEW, OLD, reviews } from './vault-upgrade/review.js';
 
 const shared = sharedLab({ label: 'versions', variables: { ...OLD, QUORATE_LAB_SEAL: 'transit' } });
@@ -130,15 +128,3 @@ describe('the approved upgrade', () => {
     });
   });
 });
-
-test.runIf(EVERYTHING)('a deploy moves the cluster from Vault to OpenBao, with its data', async () => {
-  const { cluster_id } = await lab.status();
-  const { text } = await lab.deploy({ QUORATE_LAB_ENGINE: 'openbao@2.7.2' });
-  expect(text).toMatch(/vault 1\.19\.0 → openbao 2\.7\.2.*no way back/);
-  const moved = await lab.status();
-  expect(moved).toMatchObject({ healthy: true, voters: 3, cluster_id, engine: { name: 'openbao' } });
-  expect(moved.nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
-  expect(await shared.get('before the upgrade')).toBe('is kept');
-});
-
-describe.runIf(EVERYTHING)('the review of an edited stack', () => edits(shared));

@@ -2,26 +2,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { MOUNT } from '../../support/labs/lab-access.js';
-import { SERVERS } from '../../support/labs/platform.js';
 import { losingNothing, retained, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn, quorateIn } from '../../support/platforms/hosts/jump-host.js';
 import type { Server } from '../../support/platforms/hosts/servers.js';
-import { expectBackUnattended } from '../../support/stock/hardware.js';
 import { journalOf, type Scenario } from './scenario.js';
-
-/** All servers lose their power. */
-export function powerCut(scenario: Scenario): void {
-  if (SERVERS !== 'qemu')
-    test('with their TPMs, the servers come back from a power cut by themselves', async () => {
-      const { team } = scenario;
-      // The next deploy switches it off again: the spare server has no TPM.
-      const undo = team.edit('Seal.peers()', 'Seal.peers({ tpm: true })');
-      await team.deploy().finally(undo);
-      const names = team.servers.map(({ name }) => name);
-      await expectBackUnattended(team.rig, names, team.access, team.servers[0].address);
-      await team.expectHealthy();
-    });
-}
 
 /** The server that took the first snapshots is lost, and the oldest one is needed. */
 export function lostServer(scenario: Scenario): void {

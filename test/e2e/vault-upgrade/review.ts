@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { EVERYTHING } from '../../support/everything.js';
 import type { Outcome } from '../../support/labs/lab.js';
 import type { SharedLab } from '../../support/labs/shared-lab.js';
 
@@ -50,18 +49,6 @@ export function reviews({ lab }: SharedLab): void {
     ];
     expect(one.stdout).toMatch(/^qrf2:[0-9a-f]{64}(-[0-9a-f]{32})?$/);
     expect(two.stdout).toBe(one.stdout);
-  });
-
-  test.runIf(EVERYTHING)('is never green when Terraform was told not to refresh', async () => {
-    const variables = { ...NEW, TF_CLI_ARGS_plan: '-refresh=false' };
-    const outcome = await review(['--stack', lab.environment], variables);
-    expect(outcome.exitCode, outcome.text).toBe(3);
-    expect(outcome.stdout).toContain('QRV-PLAN-STALE');
-    // The plan alone says so as well: the prior state still holds the membership plan of the last apply.
-    await lab.cdktf(['diff', lab.environment], { variables });
-    const alone = await review([path.join(stack(), 'plan')], NEW);
-    expect(alone.exitCode, alone.text).toBe(3);
-    expect(alone.stdout).toContain('QRV-PLAN-STALE');
   });
 
   test('refuses to apply what was not approved, and shows the difference', async () => {

@@ -8,6 +8,7 @@ import { RunningEngine } from '../../support/engine/running-engine.js';
 import { byHand, type InitReply } from '../../support/labs/by-hand.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
+import { SOAK } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 /** The last release of OpenBao that serves from `file` storage. The Vault that tests run is built without it. */
@@ -15,8 +16,8 @@ const ENGINE = { name: 'openbao', version: '2.6.2' } as const;
 const NETWORK = `127.98.${randomInt(256)}`;
 const HOST = `${NETWORK}.1`;
 
-/** Together 1 GB. */
-const LARGE = { entries: 2_000, bytes: 500_000 };
+/** Together 1 GB or 300 MB. A command that held either in memory would exceed its limit. */
+const LARGE = { entries: SOAK ? 2_000 : 600, bytes: 500_000 };
 
 const FILE_STORAGE = `
 storage "file" {
@@ -119,7 +120,7 @@ seal "transit" {
     expect(text).toContain('`vault operator unseal -migrate`, with `disabled = "true"` in its seal stanza');
   });
 
-  test('comes with all of its data, 1 GB, once it was moved to Shamir', async () => {
+  test('comes with all of its data, in bounded memory, once it was moved to Shamir', async () => {
     const [commands] = guide('An auto-seal whose key the stack cannot name');
     await old.kill();
     configure((text) => text.replace('seal "transit" {', 'seal "transit" {\n  disabled = "true"'));

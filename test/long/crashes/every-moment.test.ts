@@ -4,12 +4,18 @@ import { Evidence } from '../../support/crash/evidence.js';
 import { MOMENTS, type Moment } from '../../support/crash/moments.js';
 import { expectVerified } from '../../support/crash/verified.js';
 import { Lab } from '../../support/labs/lab.js';
+import { chooseSeed, SOAK } from '../../support/soak.js';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
 /** Longest time that a first deploy takes here. A moment after its end tests nothing, but does no harm. */
 const DEPLOY_MS = 20_000;
-const SEED = Number(process.env['QUORATE_SEED'] ?? 20260);
+const SEED = chooseSeed();
+const BLOWS = ['SIGKILL', 'Ctrl-C'] as const;
+/** Every moment. In the short form the two blows alternate, and the seed decides which begins. */
+const CASES = MOMENTS.flatMap((moment, index) =>
+  BLOWS.filter((_, kind) => SOAK || (SEED + index) % 2 === kind).map((blow) => [blow, moment.name, moment] as const),
+);
 
 describe('a first deploy from nothing', () => {
   const lab = Lab.create({ label: 'moments' });
@@ -29,14 +35,12 @@ describe('a first deploy from nothing', () => {
     expect(evidence.entry()).toMatchObject({ cluster_id: id, ...(operation === undefined ? {} : { operation }) });
   }
 
-  describe.each(['SIGKILL', 'Ctrl-C'] as const)('interrupted by %s', (blow) => {
-    it.each(MOMENTS)('when $name, is completed by the next deploy', async (moment) => {
-      await breakOff(lab, moment, blow);
-      await expectToGoOn();
-    });
+  it.each(CASES)('interrupted by %s when %s, is completed by the next deploy', async (blow, _, moment) => {
+    await breakOff(lab, moment, blow);
+    await expectToGoOn();
   });
 
-  it.each(seeded(10))('killed after %i ms, is completed by the next deploy', async (ms) => {
+  it.each(seeded(SOAK ? 10 : 2))('killed after %i ms, is completed by the next deploy', async (ms) => {
     const started = performance.now();
     const moment: Moment = { name: `${ms} ms have passed`, reached: () => performance.now() - started >= ms };
     await breakOff(lab, moment, 'SIGKILL').catch(ifItHasEnded);

@@ -3,9 +3,10 @@ import { killAtEveryStep } from '../../support/crash/killed-command.js';
 import { idsOf, refusedWith, Sites } from '../../support/followers/sites.js';
 import { LeaderWatch } from '../../support/labs/leader-watch.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
+import { SOAK } from '../../support/soak.js';
 
 /** How often the primary site loses its power. */
-const RUNS = Number(process.env['QUORATE_FAILOVER_RUNS'] ?? 10);
+const RUNS = SOAK ? 10 : 2;
 
 let sites: Sites;
 let clusterId: string | null;

@@ -7,11 +7,13 @@ import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { whileWatchingMemory } from '../../support/labs/memory.js';
 import { expectNothingLost, figuresOf, type Rollout, rollOut } from '../../support/labs/rollout.js';
+import { SOAK } from '../../support/soak.js';
 
-const SIZES = [
-  { size: '100 MB', bytes: 100e6, values: 1_638 },
-  { size: '1 GB', bytes: 1e9, values: 16_384 },
-];
+const SIZES = (SOAK ? [100, 1_000] : [30, 300]).map((megabytes) => ({
+  size: `${megabytes} MB`,
+  bytes: megabytes * 1e6,
+  values: Math.floor(megabytes * 16.384),
+}));
 
 /** Of each upgrade, in the order of the sizes. */
 const measured: { readonly ms: number; readonly peakMb: number }[] = [];

@@ -6,6 +6,8 @@ import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from '../../support/mista
 import { Site } from '../../support/mistakes/site.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
+const SEEDS = seeds();
+
 for (const kind of ['machines', 'hosts'] as const) {
   const runs = HAS_RIG;
 
@@ -110,7 +112,7 @@ for (const kind of ['machines', 'hosts'] as const) {
       await harmless(site, 'state aged', async () => expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED'));
     });
 
-    test.each(seeds(2))('the random mistakes of seed %d cost nothing', async (seed) => {
+    test.each(SEEDS)('the random mistakes of seed %d cost nothing', async (seed) => {
       await playSequence(site, seed);
     });
 

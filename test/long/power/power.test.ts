@@ -5,14 +5,14 @@ import { Lab, type Started } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { killMachine } from '../../support/labs/machines.js';
 import { NumberedWrites } from '../../support/labs/numbered-writes.js';
-import { REAL } from '../../support/labs/platform.js';
 import { Random } from '../../support/property/sim/random.js';
+import { chooseSeed, SOAK } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
-/** How long machines go on losing their power: real ones for 20 minutes, unless `QUORATE_POWER_SECONDS` says otherwise. */
-const SECONDS = Number(process.env['QUORATE_POWER_SECONDS'] ?? (REAL ? 1_200 : 120));
+/** How long machines go on losing their power. */
+const SECONDS = SOAK ? 1_200 : 120;
 /** Which machines lose it, and when. The same seed gives the same choices. */
-const SEED = Number(process.env['QUORATE_POWER_SEED'] ?? 1);
+const SEED = chooseSeed();
 /** Longest time between full tolerance and the next loss. */
 const CALM_MS = 20_000;
 /** A poll of `quorate heal` every 30 s, and the replacement of two machines on a busy computer. */

@@ -1,19 +1,22 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import type { Random } from '../../support/property/sim/random.js';
+import { chooseSeed, SOAK } from '../../support/soak.js';
 import { Scene } from '../../support/troubles/scene.js';
 import { TROUBLES, type Trouble } from '../../support/troubles/troubles.js';
 
 /** For how long new troubles begin. */
-const SECONDS = Number(process.env['QUORATE_TROUBLE_SECONDS'] ?? 1_200);
+const SECONDS = SOAK ? 3_600 : 240;
 /** The same seed gives the same troubles, in the same order, to nodes in the same roles. */
-const SEED = Number(process.env['QUORATE_TROUBLE_SEED'] ?? 1);
+const SEED = chooseSeed();
 /** Longest time between a healthy cluster and the next trouble. */
-const CALM_MS = 30_000;
+const CALM_MS = SOAK ? 30_000 : 5_000;
 /** For the last trouble, on a busy computer. */
 const SPARE_MS = 1_200_000;
 
-describe(`troubles at random for ${SECONDS} s while clients count (seed ${SEED})`, () => {
+const IS_POSSIBLE = TROUBLES.every(({ possible = true }) => possible);
+
+describe.runIf(IS_POSSIBLE)(`troubles at random for ${SECONDS} s while clients count (seed ${SEED})`, () => {
   let scene: Scene;
 
   beforeAll(async () => {
@@ -42,10 +45,10 @@ describe(`troubles at random for ${SECONDS} s while clients count (seed ${SEED})
   );
 });
 
-/** All troubles in a random order, again and again: no seed leaves one out. */
+/** All troubles in a random order, again and again. */
 function* shuffled(random: Random): Generator<Trouble> {
   for (;;) {
-    const left = TROUBLES.filter(({ possible = true }) => possible);
+    const left = [...TROUBLES];
     while (left.length > 0) yield* left.splice(random.below(left.length), 1);
   }
 }

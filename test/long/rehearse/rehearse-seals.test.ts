@@ -7,6 +7,7 @@ import { sealPlugin } from '../../support/agent/seal-plugins.js';
 import { Authority } from '../../support/engine/authority.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Laptop, Original, programs } from '../../support/rehearse/laptop.js';
+import { SOAK } from '../../support/soak.js';
 
 describe('a rehearsal', () => {
   let laptop: Laptop;
@@ -134,10 +135,11 @@ describe('a rehearsal', () => {
     expect(report.untried).toContainEqual(expect.objectContaining({ kind: 'audit' }));
   });
 
-  test('takes a store of 1 GB', { timeout: 1_800_000 }, async () => {
+  const megabytes = SOAK ? 1_000 : 100;
+  test(`takes a store of ${megabytes} MB`, { timeout: 1_800_000 }, async () => {
     const original = await started('openbao@2.6.2');
     await original.root.mounts.enable('bulk', { type: 'kv' });
-    const numbers = Array.from({ length: 2_000 }, (_, number) => number).values();
+    const numbers = Array.from({ length: 2 * megabytes }, (_, number) => number).values();
     const fill = async () => {
       for (const number of numbers)
         await original.root.write(
@@ -153,9 +155,9 @@ describe('a rehearsal', () => {
     const report = await laptop.report(['--snapshot', 'large.snap', '--to', 'openbao@2.7.2'], {
       input: original.shares.join('\n'),
     });
-    process.stdout.write(`1 GB rehearsed in ${Date.now() - began} ms: ${JSON.stringify(report.runs)}\n`);
+    process.stdout.write(`${megabytes} MB rehearsed in ${Date.now() - began} ms: ${JSON.stringify(report.runs)}\n`);
     expect(report).toMatchObject({ verdict: 'works', tried: { secret: 1 } });
-    expect(report.snapshot.bytes).toBeGreaterThan(1e9);
+    expect(report.snapshot.bytes).toBeGreaterThan(megabytes * 1e6);
     expect(laptop.leftovers()).toEqual([]);
   });
 });

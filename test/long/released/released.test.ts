@@ -5,6 +5,7 @@ import type { StatusReport } from '../../../src/schema/index.js';
 import { goProxies, HAS_GO } from '../../support/agent/go.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
+import { changeImage } from '../../support/labs/other-image.js';
 import { hasRelease, releasedCheckout } from '../../support/labs/released.js';
 import { expectDestroyedLast, expectKept, rollOut } from '../../support/labs/rollout.js';
 
@@ -17,7 +18,10 @@ const RELEASED = [
   { commit: '4422575b', engine: 'vault', version: '1.21.4' },
   { commit: '4422575b', engine: 'openbao', version: '2.7.2' },
   { commit: 'fa1ae3da', engine: 'openbao', version: '2.7.2' },
+  { commit: 'b7673ae8', engine: 'openbao', version: '2.7.2' },
 ] as const;
+/** The release whose agent and policies are still today's. Empty once either has changed. */
+const UP_TO_DATE: string = 'b7673ae8';
 const isWanted = await hasRelease(RELEASED[0].commit);
 
 function stack(environment: string, { commit, engine, version }: (typeof RELEASED)[number]): string {
@@ -47,6 +51,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   let access: LabAccess;
   let bootstrapped: StatusReport;
   let snapshot: string;
+  const isOutdated = release.commit !== UP_TO_DATE;
 
   const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
   const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
@@ -83,7 +88,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     expect(status.nodes.map(({ id }) => id)).toEqual(bootstrapped.nodes.map(({ id }) => id));
     const { exitCode, text } = await lab.quorate(['status', lab.environment]);
     expect(exitCode, text).toBe(0);
-    expect(text).toContain('An earlier version of Quorate deployed this cluster.');
+    expect(text.includes('An earlier version of Quorate deployed this cluster.'), text).toBe(isOutdated);
   });
 
   test('can be operated by this version through its old agents', async () => {
@@ -94,9 +99,16 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     }
     // The next deploy gives the roles the policies of this version.
     const { exitCode, text } = await lab.quorate(['plan', lab.environment]);
-    expect(exitCode, text).toBe(2);
-    expect(text).toMatch(/1 step to take[\s\S]*apply the engine settings/);
+    expect(exitCode, text).toBe(isOutdated ? 2 : 0);
+    if (isOutdated) expect(text).toMatch(/1 step to take[\s\S]*apply the engine settings/);
   });
+
+  if (!isOutdated) {
+    test('has nothing to do until its image changes', async () => {
+      expect((await lab.cdktfDeploy()).text).toContain('No changes.');
+      changeImage(lab);
+    });
+  }
 
   test('keeps its machines if the hook refuses the new ones', async () => {
     verdict(3);

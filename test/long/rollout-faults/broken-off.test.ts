@@ -9,6 +9,7 @@ import { LabAccess } from '../../support/labs/lab-access.js';
 import { expectNothingLost, type Observed, observed } from '../../support/labs/rollout.js';
 import { fewestLive } from '../../support/labs/voter-watch.js';
 import { Random } from '../../support/property/sim/random.js';
+import { chooseSeed } from '../../support/soak.js';
 
 /** The steps of a rollout, in their order. */
 const STEPS = [
@@ -28,7 +29,7 @@ const STEPS = [
 ] as const;
 const BLOWS = 4;
 
-/** A random sample of the steps, in their order; `QUORATE_SEED` selects another one. */
+/** A random sample of the steps, in their order. */
 function sample(seed: number): readonly string[] {
   const random = new Random(seed);
   const ranked = STEPS.map((step) => ({ step, rank: random.next() })).sort((a, b) => a.rank - b.rank);
@@ -37,7 +38,7 @@ function sample(seed: number): readonly string[] {
 }
 
 const CASES = [
-  { from: 'vault@1.19.0', to: 'vault@1.21.4', blows: sample(Number(process.env['QUORATE_SEED'] ?? 1)) },
+  { from: 'vault@1.19.0', to: 'vault@1.21.4', blows: sample(chooseSeed()) },
   // Killed at every step, because a rollout is the only way from one engine to the other.
   { from: 'vault@1.21.4', to: 'openbao@2.7.2', blows: ['snapshot', 'try-version', ...STEPS.slice(1)] },
 ];

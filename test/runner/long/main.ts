@@ -18,7 +18,7 @@ import { renderStatus, type SuiteStatus, shardsOf, slowestFirst, staleSuites, st
 const RESULTS = join(ROOT, 'test/long/results.json');
 const IDS = SUITES.map(({ id }) => id);
 /** With one of these variables, a suite is not the one that its result would name. */
-const OVERRIDE = /^QUORATE_(SEED|SOAK|BAO|RUNS|FUZZ|\w+_SECONDS|TEST_(ENGINE|SEAL|MACHINES|SERVERS))$/;
+const OVERRIDE = /^QUORATE_(SEED|SOAK|BAO|RUNS|FUZZ|DHCP_SECONDS|TEST_(ENGINE|SEAL|MACHINES|SERVERS))$/;
 
 const command = new Command('npm run test:long --')
   .description('Without arguments, shows the duration of each shard and the last commit at which it passed.')

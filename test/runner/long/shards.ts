@@ -23,8 +23,9 @@ const ALTERNATES: readonly Entry[] = [
   ['long/large/upgrade', 'openbao', 'peers'],
   ['long/peer-seal/peer-seal', 'nspawn'],
   ['long/power/power', 'openbao', 'peers', 'nspawn'],
-  ['long/random-troubles/troubles', 'openbao', 'peers'],
+  ['long/random-troubles/troubles', 'openbao'],
   ['long/settings/audit', 'openbao'],
+  ['long/troubles/namespaces', 'openbao', 'peers'],
 ];
 
 /** Further suites of each shard. Only Raft, seals and restores are worth a second engine. */
@@ -52,8 +53,6 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
   packages: [['e2e/hcl']],
   parts: [
-    ['e2e/bundle', 'openbao'],
-    ['e2e/package', 'openbao'],
     ['e2e/parts/agent/azure-seal'],
     ['e2e/parts/agent/cloud'],
     ['e2e/parts/agent/real-options'],
@@ -74,14 +73,8 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/servers/rig', 'openbao', 'qemu'],
   ],
   'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
-  scenarios: [['e2e/servers', 'openbao'], ['e2e/served', 'openbao'], ['e2e/vault-upgrade', 'openbao']],
   trial: [['e2e/parts/sandbox/trial-unit']],
-  vault: [
-    ['e2e/day-two', 'nspawn'],
-    ['e2e/secrets'],
-    ['integration/lab', 'nspawn'],
-    ['integration/upgrade', 'nspawn'],
-  ],
+  vault: [['e2e/day-two', 'nspawn'], ['e2e/secrets'], ['integration/lab', 'nspawn'], ['integration/upgrade', 'nspawn']],
   vault2: [
     ['e2e/day-two', 'vault2'],
     ['integration/lab', 'vault2'],

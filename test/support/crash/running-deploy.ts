@@ -7,7 +7,7 @@ const CDKTF = path.resolve(import.meta.dirname, '../../../node_modules/.bin/cdkt
 /** An interrupted provider finishes its journal before it ends. */
 const WIND_DOWN_MS = 60_000;
 
-/** A running `cdktf deploy` that a test will interrupt. */
+/** A running deploy that a test will interrupt. */
 export class RunningDeploy {
   /** Set once the command has ended, successfully or not. */
   outcome: Outcome | undefined;
@@ -22,8 +22,16 @@ export class RunningDeploy {
     });
   }
 
+  /** `cdktf deploy` in a checkout. */
   static start(lab: Lab, options: RunOptions = {}): RunningDeploy {
     const { pid, ended } = lab.start(CDKTF, ['deploy', lab.environment, '--auto-approve'], options);
+    return new RunningDeploy(pid, ended);
+  }
+
+  /** `quorate deploy` in a project with the installed package, as its operator. */
+  static startInstalled(lab: Lab, options: RunOptions): RunningDeploy {
+    const command = [...lab.wrapper, 'node_modules/.bin/quorate', 'deploy', lab.environment, '--auto-approve'];
+    const { pid, ended } = lab.start('env', command, options);
     return new RunningDeploy(pid, ended);
   }
 

@@ -8,6 +8,7 @@ import { decodeRootToken } from '../../../src/engine/index.js';
 import { type Environment, openEnvironment, withCluster } from '../../../src/environment/index.js';
 import { runtimeDirectory } from '../../../src/lib/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
+import { SEAL } from '../labs/engine.js';
 import type { Lab } from '../labs/lab.js';
 import { Evidence } from './evidence.js';
 import { processesIn } from './process-tree.js';
@@ -19,7 +20,7 @@ export interface Expected {
   readonly holders?: readonly PgpKeyPair[];
   /** Operations of earlier clusters of this name. @default none */
   readonly archived?: readonly string[];
-  /** Whether a transit server belongs to it. @default true */
+  /** Whether a transit server belongs to it. @default if that is the seal of this run */
   readonly seal?: boolean;
   /** Other checkouts with machines of this environment: the one that it was copied from. */
   readonly elsewhere?: readonly Lab[];
@@ -111,7 +112,7 @@ async function expectNoOrphans(
   lab: Lab,
   environment: Environment,
   report: StatusReport,
-  { seal = true, elsewhere = [] }: Expected,
+  { seal = SEAL === 'transit', elsewhere = [] }: Expected,
 ): Promise<void> {
   const records = await environment.driver.list(lab.environment);
   const ids = records.map(({ id }) => id).sort();

@@ -113,8 +113,7 @@ export class Lab {
     const lab = new Lab(root, path.join(root, 'project'), environment, { CI: '' }, labStack);
     const modules = path.join(lab.dir, 'node_modules');
     for (const dir of [lab.home, path.join(modules, '.bin')]) mkdirSync(dir, { recursive: true });
-    for (const name of ['bin', 'dist', 'package.json'])
-      cpSync(path.join(CHECKOUT, name), path.join(modules, 'quorate', name), { recursive: true });
+    lab.installPackage();
     for (const name of ['cdktf', 'constructs', 'tsx'])
       symlinkSync(path.join(CHECKOUT, 'node_modules', name), path.join(modules, name));
     symlinkSync('../quorate/bin/quorate.mjs', path.join(modules, '.bin/quorate'));
@@ -132,6 +131,14 @@ export class Lab {
     private readonly variables: Readonly<Record<string, string>>,
     private readonly main: (environment: string) => string,
   ) {}
+
+  /** Replaces the installed package by that of a built checkout, as an update does. */
+  installPackage(checkout: string = CHECKOUT): void {
+    const installed = path.join(this.dir, 'node_modules/quorate');
+    rmSync(installed, { recursive: true, force: true });
+    for (const name of ['bin', 'dist', 'package.json'])
+      cpSync(path.join(checkout, name), path.join(installed, name), { recursive: true });
+  }
 
   /** Replaces the sources by those of a checkout, as an update does; the environment stays. */
   takeSources(checkout: string = CHECKOUT): void {

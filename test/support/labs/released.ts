@@ -30,9 +30,17 @@ export async function releasedCheckout(commit: string): Promise<string> {
       // Later releases install it at its first use, and a lab does not have the user's registry settings.
       await execa(path.join(draft, 'node_modules/.bin/cdktf'), ['--version'], { cwd: draft });
     }
-    renameSync(draft, dir);
+    // Another suite may have made it meanwhile.
+    if (!existsSync(dir)) renameSync(draft, dir);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }
+  return dir;
+}
+
+/** The same directory with its bundles, from which the package can be installed. */
+export async function builtRelease(commit: string): Promise<string> {
+  const dir = await releasedCheckout(commit);
+  await execa(process.execPath, ['scripts/bundle.mjs'], { cwd: dir });
   return dir;
 }

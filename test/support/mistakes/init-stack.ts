@@ -37,9 +37,10 @@ export class InitStack extends Deployment {
     const { team } = this;
     const { version, releases } = team;
     const at = releases.indexOf(version);
-    // Before the first upgrade, no backup is outdated.
+    // Backups are taken right before an upgrade, and are outdated only after it.
+    const isBackupCurrent = at === 0 || engine === 'upgraded';
     const among = mistakesOn(this).filter(
-      (name) => !(team.isShared && ONLY_LOCAL.includes(name)) && !(at === 0 && name.endsWith('aged')),
+      (name) => !(team.isShared && ONLY_LOCAL.includes(name)) && !(isBackupCurrent && name.endsWith('aged')),
     );
     const revert = () => team.edit(`openbao('${version}')`, `openbao('${releases[at - 1]}')`);
     this.clusterId = (await (await team.admin()).health()).body?.cluster_id ?? '';

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import { EVERYTHING } from '../everything.js';
 import type { Outcome } from '../labs/lab.js';
+import { chooseSeed, SOAK } from '../soak.js';
 import type { Deployment } from './deployment.js';
 
 type Undo = () => void | Promise<void>;
@@ -93,10 +94,11 @@ type Command = keyof typeof COMMANDS;
 /** Advice that discards data or voters. */
 export const HARMFUL = /quorate (restore|recover|failover|remove)\b|QRT-TOTAL-LOSS|QRT-QUORUM-LOST/;
 
-/** Seeds of the sequences. `QUORATE_SEED` repeats one. */
-export function seeds(inCi: number): readonly number[] {
-  const given = process.env['QUORATE_SEED'];
-  return given ? given.split(',').map(Number) : Array.from({ length: EVERYTHING ? 30 : inCi }, (_, index) => index + 1);
+/** Seeds of the sequences. CI always has the same one. */
+export function seeds(): readonly number[] {
+  if (!EVERYTHING) return [Number(process.env['QUORATE_SEED'] || 1)];
+  const first = chooseSeed();
+  return Array.from({ length: SOAK ? 30 : 3 }, (_, index) => first + index);
 }
 
 /** What differs between the sequences of two stacks. */

@@ -6,20 +6,16 @@ import { expect } from 'vitest';
 import { bundle } from '../../../src/custody/index.js';
 import { type FaultKind, PORTS, type Problem, type StatusReport } from '../../../src/schema/index.js';
 import { CountingClient } from '../labs/counting-client.js';
-import { Lab, type Outcome } from '../labs/lab.js';
+import { Lab } from '../labs/lab.js';
 import { LabAccess, MOUNT } from '../labs/lab-access.js';
 import { Random } from '../property/sim/random.js';
 import { until } from '../until.js';
+import { followStatus, observeStatus, PATIENCE_MS, POLL_MS } from './status.js';
 
 export type Member = StatusReport['nodes'][number];
 
 const CLIENTS = 2;
 const BETWEEN_COUNTS_MS = 400;
-const POLL_MS = 3_000;
-/** Generous: the computer may be busy. */
-const PATIENCE_MS = 300_000;
-/** A trouble that needs more commands is not repaired by them. */
-const MOST_COMMANDS = 3;
 
 /** A lab with clients that count, and an operator who types only what `quorate status` says. */
 export class Scene {
@@ -74,11 +70,7 @@ export class Scene {
 
   /** Runs `quorate status` until it shows this. */
   observe(what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
-    const ask = async () => {
-      const report = await this.lab.status();
-      return shows(report) ? report : await delay(POLL_MS, { not: report });
-    };
-    return until(what, ask, PATIENCE_MS);
+    return observeStatus(this.lab, what, shows);
   }
 
   /** Waits until status names this problem of this node, with this advice. */
@@ -123,22 +115,7 @@ export class Scene {
 
   /** Types the first command that status says to run, until the cluster is healthy. */
   async followStatus(): Promise<void> {
-    const outcomes: Outcome[] = [];
-    for (;;) {
-      const { problems } = await this.observe(
-        'status is healthy or names a command',
-        (report) => report.healthy || commandIn(report.problems) !== undefined,
-      );
-      const command = commandIn(problems);
-      if (command === undefined) return;
-      const story = [...outcomes.map(({ text }) => text), JSON.stringify(problems)].join('\n');
-      expect(outcomes.length, story).toBeLessThan(MOST_COMMANDS);
-      // The flag stands for the "yes" of a person at a terminal.
-      const outcome = await this.lab.quorate(command[0] === 'deploy' ? [...command, '--auto-approve'] : command);
-      const failure = outcome.exitCode === 0 ? '' : ` (failed: ${outcome.stderr.slice(-600)})`;
-      this.typed.push(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}${failure}`);
-      outcomes.push(outcome);
-    }
+    await followStatus(this.lab, (line) => this.typed.push(line));
   }
 
   /** Expects the same cluster, healthy, with nothing to deploy, and clients that have read nothing old. */
@@ -163,10 +140,4 @@ export class Scene {
     }
     return this.clients.map(({ count }) => count);
   }
-}
-
-/** The arguments of the first command of Quorate that any advice begins with. */
-function commandIn(problems: readonly Problem[]): readonly string[] | undefined {
-  const commands = problems.flatMap(({ fix }) => /^Run `(?:npx )?quorate ([^`]+)`/.exec(fix)?.[1] ?? []);
-  return commands[0]?.split(' ');
 }

@@ -5,6 +5,7 @@ import { agentHome } from '../../../src/agent/home.js';
 import { isAlive, isBindable, readLivePid } from '../../../src/lib/index.js';
 import { PORTS } from '../../../src/schema/index.js';
 import { RunningDeploy } from '../crash/running-deploy.js';
+import { SEAL } from '../labs/engine.js';
 import { freezeEngine, killAgent, killEngine, loseMachine } from '../labs/machines.js';
 import { changeImage } from '../labs/other-image.js';
 import { freezeByPidFile, killByPidFiles } from '../labs/processes.js';
@@ -28,7 +29,7 @@ export const TROUBLES: readonly Trouble[] = [
   { name: 'a firewall keeps the log from a node', happen: firewall, possible: HAS_FIREWALL },
   { name: 'a node is removed by hand', happen: removedNode },
   { name: 'the disk of the leader hangs', happen: hangingDisk, possible: HAS_DISKS },
-  { name: 'the tokens of the transit seal have ended', happen: endedTokens },
+  ...(SEAL === 'transit' ? [{ name: 'the tokens of the transit seal have ended', happen: endedTokens }] : []),
   { name: 'the project is moved while its machines run', happen: (scene) => movedProject(scene, false) },
   { name: 'the project is moved and the computer restarts', happen: (scene) => movedProject(scene, true) },
   { name: 'a deploy is killed while it destroys an old machine', happen: killedRepair },

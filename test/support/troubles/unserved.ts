@@ -23,13 +23,14 @@ import type { Trouble } from './troubles.js';
 export const UNSERVED: readonly Trouble[] = [
   { name: "the volume of the leader's audit log is full", happen: fullAuditVolume, possible: HAS_VOLUMES },
   { name: 'somebody else rotates or deletes the audit log', happen: foreignRotation },
-  // Only Vault takes audit devices through its API.
-  { name: 'an audit socket blocks', happen: blockedSocket, possible: ENGINE.name === 'vault' },
+  // Only Vault takes audit devices through its API, and only OpenBao seals namespaces.
+  ENGINE.name === 'vault'
+    ? { name: 'an audit socket blocks', happen: blockedSocket }
+    : { name: 'a new leader seals a namespace', happen: sealedNamespace },
   { name: 'two nodes are sealed by hand', happen: twoSealed },
   { name: 'all certificates have expired', happen: expiredCertificates },
   { name: 'a firewall separates all nodes', happen: partition, possible: HAS_FIREWALL },
   { name: 'the replacement of a lost machine stalls', happen: stallingReplacement },
-  { name: 'a new leader seals a namespace', happen: sealedNamespace, possible: ENGINE.name === 'openbao' },
   { name: 'a deploy is killed and its Terraform lives on', happen: orphanedTerraform },
 ];
 
@@ -106,7 +107,7 @@ async function blockedSocket(scene: Scene): Promise<void> {
   }
 }
 
-export async function twoSealed(scene: Scene): Promise<void> {
+async function twoSealed(scene: Scene): Promise<void> {
   const { lab } = scene;
   const first = await scene.member('active');
   await (await scene.access.admin(first.address)).write('sys/seal', {});
@@ -240,7 +241,7 @@ async function removeNamespace(parent: Awaited<ReturnType<Scene['access']['admin
 }
 
 /** Terraform is suspended for a moment, so that it is still at work when the next commands look. */
-export async function orphanedTerraform(scene: Scene): Promise<void> {
+async function orphanedTerraform(scene: Scene): Promise<void> {
   const { lab, access } = scene;
   await loseMachine(access, (await scene.member('standby')).id);
   const { onLine, printed } = awaitLine(/^create /);

@@ -15,10 +15,9 @@ const [FIRST, SECOND] = ['first~client.secret', 'second~client.secret'];
 
 /** OpenBao has this seal only as a plugin, which takes minutes to build. */
 const ENGINES: readonly (readonly [EngineRelease, () => Promise<readonly ImagePlugin[]>])[] = [
-  [{ name: 'vault', version: '1.21.4' }, async () => []],
-  ...(EVERYTHING
-    ? [[{ name: 'openbao', version: '2.7.2' }, async () => [await sealPlugin('azurekeyvault')]] as const]
-    : []),
+  EVERYTHING
+    ? [{ name: 'openbao', version: '2.7.2' }, async () => [await sealPlugin('azurekeyvault')]]
+    : [{ name: 'vault', version: '1.21.4' }, async () => []],
 ];
 
 describe.each(ENGINES)('a node of $name with a key in Azure Key Vault', (release, plugins) => {

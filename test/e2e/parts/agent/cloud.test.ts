@@ -21,7 +21,7 @@ import { ROLES, ROOT, roleId, TENANT } from '../../../support/clouds/azure/world
 import { playGoogle } from '../../../support/clouds/google/google.js';
 import { PROJECT, REGION } from '../../../support/clouds/google/world.js';
 import { reachedHere } from '../../../support/clouds/here.js';
-import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
+import { testEngine } from '../../../support/engine/test-engine.js';
 import { EVERYTHING } from '../../../support/everything.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 import { until } from '../../../support/until.js';
@@ -103,10 +103,12 @@ const CLOUDS = [
   },
 ] as const;
 
-const ENGINES = [
-  ['openbao', '2.6.2'],
-  ...(EVERYTHING ? ['1.19.0', '2.0.1'] : []).filter(hasVault).map((version) => ['vault', version] as const),
-] as const;
+const ENGINES: readonly (readonly ['vault' | 'openbao', string])[] = EVERYTHING
+  ? [
+      ['vault', '1.19.0'],
+      ['vault', '2.0.1'],
+    ]
+  : [['openbao', '2.6.2']];
 
 describe.each(CLOUDS)(
   'an agent that gives its engine the tokens for $seal.type',

@@ -7,7 +7,7 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { auditSocketSetting } from '../../../../src/cluster/settings/audit-sockets.js';
 import { additionsOf } from '../../../../src/engine/index.js';
-import type { EngineOptions } from '../../../../src/schema/index.js';
+import type { EngineOptions, EngineRelease } from '../../../../src/schema/index.js';
 import { type Bootstrapped, bootstrapped } from '../../../support/agent/bootstrapped.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
@@ -15,11 +15,15 @@ import { hasVault, testEngine } from '../../../support/engine/test-engine.js';
 import { EVERYTHING } from '../../../support/everything.js';
 import { until } from '../../../support/until.js';
 
-const RELEASES = [
-  { name: 'openbao', version: '2.7.2' },
-  { name: 'vault', version: '1.21.4' },
-  ...(EVERYTHING ? (['1.19.0', '2.0.1'] as const).map((version) => ({ name: 'vault', version }) as const) : []),
-] as const;
+const RELEASES: readonly EngineRelease[] = EVERYTHING
+  ? [
+      { name: 'vault', version: '1.19.0' },
+      { name: 'vault', version: '2.0.1' },
+    ]
+  : [
+      { name: 'openbao', version: '2.7.2' },
+      { name: 'vault', version: '1.21.4' },
+    ];
 /** The test connects from here when it plays the user's own proxy. */
 const PROXY = '127.97.0.9';
 

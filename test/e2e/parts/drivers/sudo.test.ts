@@ -18,7 +18,7 @@ vi.mock('../../../../src/lib/secret-prompt.js', async (original) => ({
 const PASSWORD = ` it's "$HOME" \\ ü`;
 const timeout = 600_000;
 
-for (const image of EVERYTHING ? (['debian-12', 'ubuntu-26.04'] as const) : (['debian-12'] as const)) {
+for (const image of [EVERYTHING ? 'ubuntu-26.04' : 'debian-12'] as const) {
   describe.runIf(HAS_RIG)(`sudo with a password on ${image}`, { timeout }, () => {
     let rig: Rig;
     let server: Server;

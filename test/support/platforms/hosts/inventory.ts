@@ -50,6 +50,14 @@ echo '${text}' > draft; mv draft ${id}.json`;
   return id;
 }
 
+/** Takes a manual snapshot, and adds a scheduled one of the day before, as {@link losingNothing} needs them. */
+export async function takeSnapshotsOfTwoDays(team: Team): Promise<void> {
+  const { id } = JSON.parse(await team.succeeds(team.lab, 'snapshot take', '--json'));
+  await expectReplicated(team);
+  const oldest = await backdate(team, team.servers[0], id);
+  expect((await snapshotsOf(team))[0]?.id).toBe(oldest);
+}
+
 /** Expects that the members, and no other nodes, have the login, the policy and the role to renew their certificates. */
 async function expectRenewalRoles(team: Team): Promise<void> {
   const admin = await team.admin();

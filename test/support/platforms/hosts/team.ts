@@ -94,11 +94,11 @@ export class Team extends BehindJumpHost {
   }
 
   /** Runs `init`, and commits what it would have written when the first of the releases was the newest. */
-  async init(): Promise<void> {
+  async init(newest: string = NEWEST_TESTED.openbao): Promise<void> {
     const hosts = this.servers.map(({ address }) => address).join(',');
     const { exitCode, text } = await this.lab.quorate(['init', '--hosts', hosts, '--yes', '--no-install']);
     expect(exitCode, text).toBe(0);
-    this.edit(`openbao('${NEWEST_TESTED.openbao}')`, `openbao('${this.releases[0]}')`);
+    this.edit(`openbao('${newest}')`, `openbao('${this.releases[0]}')`);
     // The rig's addresses are not private, so the stack asks for the networks of its clients.
     this.edit('clients: [', `clients: ['${this.rig.operator}/32', `);
     if (this.kind === 'qemu') this.edit('nodes: 3,', `nodes: 3, ...${JSON.stringify(SPEED.qemu)},`);
@@ -159,6 +159,23 @@ export class Team extends BehindJumpHost {
     this.access = new TokenAccess(client, this.#token);
     await this.access.prepareMount(this.servers[0].address);
     await (await this.admin()).kv2(MOUNT).put('kept', { value: 'from the beginning' });
+  }
+
+  /** Expects that every server gives a client the secret `kept`. */
+  async expectSecret(): Promise<void> {
+    for (const { address } of this.servers) {
+      const secrets = (await this.access.admin(address)).kv2(MOUNT);
+      await expect.poll(async () => (await secrets.get('kept'))?.data).toEqual({ value: 'from the beginning' });
+    }
+  }
+
+  /** Exports the shares and the latest snapshot, and expects that the holder can open it with them. */
+  async verifyBackup(): Promise<void> {
+    const { lab } = this;
+    await this.succeeds(lab, 'keys export', '--to', join(lab.home, 'shares'));
+    await this.succeeds(lab, 'snapshot pull', 'latest', '--to', join(lab.home, 'snapshots'));
+    const verify = '"$0" keys decrypt --file ~/shares/*.pgp | "$0" keys verify prod --snapshot ~/snapshots/*.snap';
+    expect((await lab.run('sh', ['-ec', verify, 'node_modules/.bin/quorate'])).text).toContain('verified: ');
   }
 
   admin(): Promise<EngineClient> {

@@ -1,0 +1,14 @@
+// Long tests that repeat random faults, or move much data, have a short form and a long one.
+import { randomInt } from 'node:crypto';
+
+/** Whether this run has the long forms. */
+export const SOAK = process.env['QUORATE_SOAK'] === '1';
+
+/** `QUORATE_SEED`, or another seed in every run. It is printed, so that a failure can be repeated. */
+export function chooseSeed(): number {
+  const given = process.env['QUORATE_SEED'];
+  if (given && !/^\d{1,9}$/.test(given)) throw new Error(`QUORATE_SEED is a whole number, received "${given}"`);
+  const seed = given ? Number(given) : randomInt(1, 1_000_000);
+  process.stdout.write(`To repeat the random choices of this run, set QUORATE_SEED=${seed}\n`);
+  return seed;
+}
