@@ -1,6 +1,6 @@
 // The shards of the long tier: each directory of `test/long`, and the suites that run once more with other settings.
 import { readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { ROOT } from '../imports.js';
 
 /** Without settings, labs run Vault 1.21 as processes, with a transit seal, and servers are containers. */
@@ -91,7 +91,7 @@ export interface Suite {
   /** Path and settings: the key of its result. */
   readonly id: string;
   readonly shard: string;
-  /** `SHARD/FILE`, which selects it on the command line. */
+  /** Selects it on the command line: `SHARD/FILE`, or `SHARD/DIRECTORY-FILE` for a file from elsewhere. */
   readonly name: string;
   /** Relative to the project. */
   readonly file: string;
@@ -104,7 +104,8 @@ function suiteOf(shard: string, entry: Entry): Suite {
   const [path, ...settings] = entry;
   const id = entry.join(' ');
   const env = Object.assign({}, ...settings.map((setting) => SETTINGS[setting]));
-  const name = `${shard}/${basename(path)}`;
+  const [directory, file] = path.split('/').slice(-2);
+  const name = directory === shard ? `${shard}/${file}` : `${shard}/${directory}-${file}`;
   return { id, shard, name, file: `test/${path}.test.ts`, env, isExclusive: EXCLUSIVE.test(id) };
 }
 
