@@ -4,6 +4,11 @@ import { randomInt } from 'node:crypto';
 /** Whether this run has the long forms. */
 export const SOAK = process.env['QUORATE_SOAK'] === '1';
 
+/** For assertions that do not depend on the engine: this engine, or both in the long form. */
+export function oneEngine(name: 'vault' | 'openbao'): readonly ('vault' | 'openbao')[] {
+  return SOAK ? ['vault', 'openbao'] : [name];
+}
+
 /** `QUORATE_SEED`, or another seed in every run. It is printed, so that a failure can be repeated. */
 export function chooseSeed(): number {
   const given = process.env['QUORATE_SEED'];

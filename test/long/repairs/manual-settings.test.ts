@@ -3,11 +3,12 @@ import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, leaderAndFollower } from '../../support/labs/lab-access.js';
 import { loseMachine } from '../../support/labs/machines.js';
 import { mainOf } from '../../support/labs/main-of.js';
-import { ENGINES, engineOf } from '../../support/labs/openbao.js';
+import { engineOf } from '../../support/labs/openbao.js';
+import { oneEngine } from '../../support/soak.js';
 
 const LOCKED = 'path "*" { capabilities = ["deny"] }';
 
-describe.each(ENGINES)('with settings of %s that were changed manually', (engine) => {
+describe.each(oneEngine('vault'))('with settings of %s that were changed manually', (engine) => {
   let lab: Lab;
   let access: LabAccess;
   const admin = async () =>

@@ -10,7 +10,8 @@ import { PORTS, type StatusReport } from '../../../src/schema/index.js';
 import { whileCounting } from '../../support/labs/counting-client.js';
 import { Lab } from '../../support/labs/lab.js';
 import { CLUSTER, LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-access.js';
-import { ENGINES, labOf } from '../../support/labs/openbao.js';
+import { labOf } from '../../support/labs/openbao.js';
+import { oneEngine } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 const DAY_MS = 24 * 3600_000;
@@ -18,7 +19,7 @@ const LIFE_MS = 90 * DAY_MS;
 /** The authorities in the format in which the file signer stores them. */
 const AUTHORITIES = z.object({ server: z.array(z.unknown()), client: z.array(z.unknown()) });
 
-describe.each(ENGINES)('certificates of a cluster of %s', (engine) => {
+describe.each(oneEngine('vault'))('certificates of a cluster of %s', (engine) => {
   let lab: Lab;
   let access: LabAccess;
   let report: StatusReport;

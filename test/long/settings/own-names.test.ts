@@ -11,12 +11,13 @@ import { type CorporateAuthority, corporateAuthority } from '../../support/custo
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
-import { ENGINES, engineOf } from '../../support/labs/openbao.js';
+import { engineOf } from '../../support/labs/openbao.js';
+import { oneEngine } from '../../support/soak.js';
 
 const NAME = 'vault.example.com';
 const PORT = 8443;
 
-describe.each(ENGINES)('a cluster of %s that clients know by a name of their own', (engine) => {
+describe.each(oneEngine('openbao'))('a cluster of %s that clients know by a name of their own', (engine) => {
   const dir = mkdtempSync(path.join(tmpdir(), 'quorate-names-'));
   const at = (name: string) => path.join(dir, name);
   let corporate: CorporateAuthority;

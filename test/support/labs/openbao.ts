@@ -30,6 +30,7 @@ export function engineOf(engine: (typeof ENGINES)[number]): string {
 /** Expression of the seal that `QUORATE_LAB_SEAL` names, as in the stack of labs. */
 export const LAB_SEAL = `({
   static: () => Seal.static(),
+  peers: () => Seal.peers(),
   transit: () => Seal.transit(),
   shamir: () => Seal.shamir(),
   'shamir-after-transit': () => Seal.shamir().after(Seal.transit()),
