@@ -34,8 +34,8 @@ describe.runIf(HAS_RIG)('killed deploys of the stack of init --hosts', { timeout
     const stored = evidence.entry();
     expect(stored).toMatchObject({ state: 'confirmed' });
     await team.deploy();
-    expect(evidence.entry()).toEqual(stored);
-    expect(stored).toMatchObject({ cluster_id: (await team.lab.status()).cluster_id, root_token: null });
+    expect(evidence.entry()).toEqual({ ...stored, root_token: null, root_revoked: expect.any(String) });
+    expect(stored).toMatchObject({ cluster_id: (await team.lab.status()).cluster_id });
     expect(evidence.archived()).toEqual([]);
 
     await team.logIn('`npx quorate login prod --bootstrap YOUR-NAME`');

@@ -31,6 +31,10 @@ describe.runIf(isPossible)(`servers, administrators and a shared store that ${CO
   beforeAll(async () => {
     team = await Team.start('nspawn', [OLD, NEW]);
     team.lab.installPackage(await builtRelease(COMMIT));
+  }, timeout);
+  afterAll(() => team?.stop());
+
+  test('are deployed by the release', async () => {
     await team.init(NEW);
     await team.logIn(await team.deploy());
     team.edit(/$/, 'bob\n', ADMINISTRATORS);
@@ -44,8 +48,7 @@ describe.runIf(isPossible)(`servers, administrators and a shared store that ${CO
     await takeSnapshotsOfTwoDays(team);
     released = await team.lab.status();
     team.lab.installPackage();
-  }, timeout);
-  afterAll(() => team?.stop());
+  });
 
   test('are healthy according to this version, with the same nodes', async () => {
     const nodes = released.nodes.map(({ id }) => ({ id }));

@@ -33,7 +33,6 @@ describe.runIf(HAS_RIG)('three servers with the peer seal', { timeout }, () => {
     await team.init();
     // Otherwise the protection would refuse a destroy, and hide whether anything else does.
     team.edit('deletionProtection: true', 'deletionProtection: false');
-    await team.logIn(await team.deploy());
   }, timeout);
   afterAll(() => team?.stop());
 
@@ -65,6 +64,8 @@ describe.runIf(HAS_RIG)('three servers with the peer seal', { timeout }, () => {
     await team.expectHealthy();
     await team.expectSecret();
   }
+
+  test('are deployed', async () => team.logIn(await team.deploy()));
 
   test('are not reported as gone without the store, as in a new clone', async () => {
     hide(team.lab.store);

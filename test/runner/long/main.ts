@@ -65,7 +65,8 @@ async function run(suites: readonly SuiteStatus[]): Promise<void> {
     if (outcome === 'skipped' && !options.title) problems.push(`${suite.name} skipped tests, so it has not passed.`);
   });
 
-  if (problems.length > 0) await runTool('tsx', ['test/runner/prerequisites.ts', 'long']);
+  if (problems.length > 0)
+    await runTool('tsx', ['test/runner/prerequisites.ts', 'long'], { env: { QUORATE_TEST_ALL: '1' } });
   print(['', ...problems, renderStatus(readStatus())].join('\n'));
   if (postponed.length > 0) print(`Suites not started: ${postponed.length}. Continue with --stale.`);
   process.exitCode = interrupt.signal.aborted ? 130 : Number(problems.length > 0);

@@ -23,7 +23,8 @@ export async function runSuite(suite: Suite, options: readonly string[], cancelS
   const started = performance.now();
   const vitest = execa(join(ROOT, 'node_modules/.bin/vitest'), ['run', suite.file, ...reporters, ...options], {
     cwd: ROOT,
-    env: { QUORATE_TEST_ALL: '1', ...suite.env },
+    // `npm run --silent` would also silence the npm commands whose output tests read.
+    env: { QUORATE_TEST_ALL: '1', npm_config_loglevel: undefined, ...suite.env },
     stdin: 'ignore',
     all: true,
     buffer: false,
