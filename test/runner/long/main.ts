@@ -53,14 +53,15 @@ async function run(suites: readonly SuiteStatus[]): Promise<void> {
   const problems: string[] = [];
 
   const postponed = await runWithin(suites, secondsLeft, async (suite) => {
-    print(`== ${suite.name} starts (${suites.indexOf(suite) + 1} of ${suites.length})`);
+    const reasonAtStart = reasonNotToRecord(suite, changedAtStart);
+    announce(suite, `starts (${suites.indexOf(suite) + 1} of ${suites.length})`, reasonAtStart);
     const filter = options.title ? [`--testNamePattern=${options.title}`] : [];
     const { outcome, seconds, failures } = await runSuite(suite, filter, interrupt.signal);
     if (interrupt.signal.aborted) return;
-    const reason = reasonNotToRecord(suite, changedAtStart) ?? reasonNotToRecord(suite, changedSince(ROOT, commit));
+    const reason = reasonAtStart ?? reasonNotToRecord(suite, changedSince(ROOT, commit));
     const at = new Date().toISOString().replace(/\.\d+/, '');
     if (!reason) recordResult(RESULTS, IDS, suite.id, outcome, { commit, seconds, at });
-    print(`== ${suite.name} ${outcome} in ${duration(seconds * 1_000)}${reason ? `; not recorded: ${reason}` : ''}`);
+    announce(suite, `${outcome} in ${duration(seconds * 1_000)}`, reason);
     if (outcome === 'failed') problems.push(`${suite.name} failed:\n${failures}`);
     if (outcome === 'skipped' && !options.title) problems.push(`${suite.name} skipped tests, so it has not passed.`);
   });
@@ -68,7 +69,8 @@ async function run(suites: readonly SuiteStatus[]): Promise<void> {
   if (problems.length > 0)
     await runTool('tsx', ['test/runner/prerequisites.ts', 'long'], { env: { QUORATE_TEST_ALL: '1' } });
   print(['', ...problems, renderStatus(readStatus())].join('\n'));
-  if (postponed.length > 0) print(`Suites not started: ${postponed.length}. Continue with --stale.`);
+  if (postponed.length > 0)
+    print(`Suites not started: ${postponed.length}. Continue with --stale; a slow one may need a larger budget.`);
   process.exitCode = interrupt.signal.aborted ? 130 : Number(problems.length > 0);
 }
 
@@ -77,7 +79,7 @@ function reasonNotToRecord(suite: Suite, changed: readonly string[] | undefined)
   if (options.title) return 'only some of its tests ran';
   const variable = Object.keys(process.env).find((name) => OVERRIDE.test(name) && process.env[name]);
   if (variable) return `${variable} is set`;
-  if (changed === undefined) return 'this is no git checkout';
+  if (changed === undefined) return 'this is not a git checkout';
   const [file] = affecting(suite, changed);
   return file && `${file} was not committed when the run began`;
 }
@@ -100,6 +102,10 @@ function parseBudget(text: string): number {
   const seconds = secondsOf(text);
   if (seconds > 0) return seconds;
   throw new InvalidArgumentError('Expected a time such as 90m or 2h.');
+}
+
+function announce({ name }: Suite, event: string, whyNotRecorded: string | undefined): void {
+  print(`== ${name} ${event}${whyNotRecorded ? `; not recorded: ${whyNotRecorded}` : ''}`);
 }
 
 function print(text: string): void {

@@ -32,6 +32,11 @@ const ALTERNATES: readonly Entry[] = [
 const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   adoption: [['e2e/adopt']],
   'mistakes-local': [['e2e/mistakes']],
+  // Under systemd, recovery and clean-up run other code.
+  nspawn: [
+    ['long/recovery/engines-and-seals', 'nspawn'],
+    ['long/repairs/destroy', 'nspawn'],
+  ],
   'openbao-consistency': [
     ['long/consistency/consistency', 'openbao'],
     ['long/consistency/servers', 'openbao'],
