@@ -83,6 +83,8 @@ export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' |
   readonly waits: boolean;
   /** Those that no other environment may have on the host. @default its own address */
   readonly addresses?: HostAddresses;
+  /** Digest by which the next deploy recognizes it, if Terraform does not save it. @default it is never reused */
+  readonly declaration?: string;
   readonly gateway: string | null;
   /** What its server's certificate is verified with. @default only its validity and the name for redirects */
   readonly client_tls?: ClientTls | null;
@@ -93,6 +95,14 @@ export interface HostedRequest extends Pick<Machine, 'slot' | 'zone' | 'image' |
   readonly seed: object;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
+}
+
+/** A machine in a server. */
+interface AddressHolder extends Pick<Machine, 'id' | 'slot' | 'address'> {
+  /** The name that the server had when the machine was created. */
+  readonly createdOn: string;
+  /** Its `declaration`, until {@link Hosting.markSaved}. */
+  readonly unsaved: string | undefined;
 }
 
 /** Makes machines in servers that exist, and removes them. */
@@ -113,8 +123,10 @@ export interface Hosting {
   create(request: HostedRequest): Promise<string>;
   /** Starts a machine that is off or waits, and waits for its agent. */
   start(id: string, signal?: AbortSignal): Promise<void>;
-  /** The machines that have an address, or wait for one. `createdOn` is the name that the server had then. */
-  holders(): Promise<readonly (Pick<Machine, 'id' | 'slot' | 'address'> & { readonly createdOn: string })[]>;
+  /** The machines that have an address, or wait for one. */
+  holders(): Promise<readonly AddressHolder[]>;
+  /** Records that Terraform saves the machines of this apply, so that no create reuses one. */
+  markSaved(): Promise<void>;
   /** Whether this login leads to a server that has the machine. @throws QuorateError of the login */
   isOn(id: string, host: Host, signal: AbortSignal): Promise<boolean>;
   /** Whether the machine shuts out a server that was added while its own was off. {@link start} corrects that. */

@@ -37,6 +37,8 @@ const enrolledMachine = z.object({
   identity: z.string().optional(),
   /** Only for a node on its server's own address: the servers that its packet filter admits as members. */
   members: z.array(z.string()).optional(),
+  /** Only for a machine in a server, until a convergence has ended: the digest of its declaration. */
+  unsaved: z.string().optional(),
 });
 export type EnrolledMachine = z.infer<typeof enrolledMachine>;
 
@@ -80,7 +82,9 @@ export class MachineRegistry {
 
   async change(
     id: string,
-    change: Partial<Pick<EnrolledMachine, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members'>>,
+    change: Partial<
+      Pick<EnrolledMachine, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members' | 'unsaved'>
+    >,
   ): Promise<void> {
     // Terraform works on several machines at once, and each may change the record of another.
     await serialized(`record of ${id}`, async () => {

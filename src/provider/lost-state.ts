@@ -83,11 +83,12 @@ export async function disownLost(environment: Environment, config: Members, prio
 }
 
 /**
- * Records that these machines of the local host are in Terraform's state, so that no create adopts one. That happens at
+ * Records that these machines are in Terraform's state, so that no create adopts one. That happens at
  * the end of an apply: after a kill before it, Terraform may not have saved them.
  */
-export async function claimMembers({ driver }: Environment, config: Members): Promise<void> {
+export async function claimMembers({ driver, platformClient }: Environment, config: Members): Promise<void> {
   await Promise.all(idsOf(config).map((id) => driver.claim(id)));
+  await (await platformClient()).hosting?.markSaved();
 }
 
 /**

@@ -46,14 +46,19 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
   /** Machines that left the cluster while their host did not answer. */
   const leftBehind = async () => (await registry.all()).filter(({ released, phase }) => released && phase !== 'wiped');
 
+  async function endReuse(machines: readonly EnrolledMachine[]): Promise<void> {
+    for (const { id, unsaved } of machines) if (unsaved) await registry.change(id, { unsaved: undefined });
+  }
+
   async function make(shell: HostShell, request: HostedRequest): Promise<string> {
     const { host, slot, zone, image, address, waits, progress } = request;
     await assertNoOtherNodes(shell, owner, request.addresses ?? { nodes: [address], virtual: undefined });
     const isHere = (machine: EnrolledMachine) =>
       [machine.instance, machine.host?.address].includes(host.address) ||
       (hasPortBlock(address) && ipOf(machine.address) === ipOf(address));
+    const nodes = await servers.nodes();
     // Mounting the disk would hide a node that was created without it.
-    for (const machine of (await servers.nodes()).filter(isHere)) await assertMounted(shell, machine);
+    for (const machine of nodes.filter(isHere)) await assertMounted(shell, machine);
     for (const machine of (await leftBehind()).filter(isHere)) {
       await wipeIn(shell, machine);
       progress(`machine ${machine.id} was left on ${host.address} with old data, and is wiped`);
@@ -67,8 +72,17 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     if (listener) await assertServerCertificate(shell, { address, listener, expected: request.client_tls ?? null });
     const prepared = await (hasPortBlock(address) ? prepareServices : prepareContainer)(shell, identity, request);
     const about = { id, instance: host.address, slot, zone, image, address, host_key: prepared.hostKey, host };
+    // Terraform may keep the slot's earlier machine as one that it has yet to destroy.
+    await endReuse(nodes.filter((machine) => machine.slot === slot));
     const phase = waits ? 'waiting' : 'started';
-    await registry.add({ ...about, pinned_at: new Date().toISOString(), claimed: waits, released: false, phase });
+    await registry.add({
+      ...about,
+      pinned_at: new Date().toISOString(),
+      claimed: waits,
+      released: false,
+      phase,
+      unsaved: request.declaration,
+    });
     try {
       if (hasPortBlock(address)) await assertConnected(servers, shell, id, await lost(), needs.port);
       await prepared.complete();
@@ -100,7 +114,14 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     create: (request) =>
       servers.logIn(request.host, (shell) => make(shell, request), { signal: request.signal, patient: true }),
     holders: async () =>
-      (await servers.nodes()).map(({ id, slot, address, instance }) => ({ id, slot, address, createdOn: instance })),
+      (await servers.nodes()).map(({ id, slot, address, instance, unsaved }) => ({
+        id,
+        slot,
+        address,
+        createdOn: instance,
+        unsaved,
+      })),
+    markSaved: async () => endReuse(await servers.nodes()),
     isOn: async (id, host, signal) =>
       (await servers.logIn(host, nodesOnHost, { signal, patient: true })).some((node) => node.id === id),
     lacksMembers: async (id) => {

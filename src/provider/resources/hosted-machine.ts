@@ -16,6 +16,7 @@ import { noteEndpoint } from '../first-deploy.js';
 import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { assertMayStop } from '../stop-guard.js';
+import { declarationOf, replacedTooEarly, unsavedMachine } from '../unsaved-machine.js';
 import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
@@ -41,6 +42,14 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         await checkHost(provider.environment(config.environment), config, signal);
       const { environment, slot } = config;
       if (typeof environment === 'string') await assertMayCertify(provider.environment(environment).store, environment);
+      const unsaved =
+        isKnownAs<Config>(config) && (await unsavedMachine(provider.environment(config.environment), config));
+      if (unsaved) {
+        if (provider.run.stored.has(unsaved.id)) throw replacedTooEarly(unsaved.id);
+        set('id', unsaved.id);
+        set('address', unsaved.address);
+        return set('status', 'running');
+      }
       const position = { environment, host, slot, node_addresses };
       if (isKnownAs<Position>(position) && !provider.run.hasApplied)
         await assertAddressLeft(provider.environment(position.environment), position);
@@ -87,12 +96,19 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const { provider, config, signal, progress } = ctx;
     const environment = await provider.usable(config.environment);
     const hosting = await hostingOf(environment);
+    const host = { ...config.login, address: config.host };
+    const unsaved = await unsavedMachine(environment, config);
+    if (unsaved) {
+      await hosting.logIn(unsaved.id, host);
+      provider.run.created.add(unsaved.id);
+      progress(`machine ${unsaved.id} in ${config.host} is kept from an interrupted deploy`);
+      return unsaved;
+    }
     if (config.bake !== null && !existsSync(imageDir(environment.paths.images, config.image))) {
       await bakeOnDemand(ctx, config.bake);
     }
     const { imagePath } = await bootable(environment.paths.images, config.image);
     const seedData = seed.parse(JSON.parse(config.seed));
-    const host = { ...config.login, address: config.host };
     // Terraform does not tell the machine that is replaced of a new name, login or host key.
     for (const old of await (await environment.platformClient()).machines()) {
       const isHere =
@@ -104,6 +120,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const id = await hosting.create({
       ...config,
       host,
+      declaration: declarationOf(config),
       addresses: addressesOf(config),
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
       seed: {
@@ -139,6 +156,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     return { status: needsStart ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress, warn }) => {
+    // Its replacement has reused it, after a plan that could not foresee that.
+    if (provider.run.created.has(prior.id)) return;
     const environment = provider.environment(prior.environment);
     const [client, hosting] = [await environment.platformClient(), await hostingOf(environment)];
     // `quorate_member` has released it, unless it was never enrolled.

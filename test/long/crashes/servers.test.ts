@@ -47,8 +47,13 @@ describe.runIf(HAS_RIG)('killed deploys of the stack of init --hosts', { timeout
     await team.share();
     await team.succeeds(team.lab, 'upgrade', '--to', NEW, '--no-review');
     const upgrade = async () => {
-      for (const step of [/^ {2}join /, /^ {2}step down /, /^destroy quorate_hosted_machine/]) await killAt(step);
+      const nodes = () => team.onAll('ls /var/lib/quorate-services');
+      await killAt(/^ {2}join /);
+      const created = (await nodes()).join('\n').split('\n');
+      for (const step of [/^ {2}step down /, /^ {2}remove /, /^destroy quorate_hosted_machine/]) await killAt(step);
       await team.deploy();
+      // Terraform had not saved all of them.
+      expect(created).toEqual(expect.arrayContaining(await nodes()));
     };
     await losingNothing(team, () => team.counting(team.servers[0], upgrade));
     expect(team.version).toBe(NEW);

@@ -22,13 +22,13 @@ export function called(schema: ResourceSchema, resource: Resource<Deployment>, p
   const type_name = schema.type;
   return {
     lines,
-    async plan(prior: Values | null, config: Values) {
+    async plan(prior: Values | null, config: Values, deployment = provider()) {
       const proposed_new_state = encode({ ...computedOf(schema, prior), ...config });
       const request = { prior_state: encode(prior), config: encode(config), proposed_new_state };
       const reply = await resource.plan(
         { type_name, ...request, prior_private: new Uint8Array() },
         context,
-        provider(),
+        deployment,
       );
       return { ...reply, planned: decodeDynamicValue(reply.planned_state, type) };
     },

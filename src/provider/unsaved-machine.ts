@@ -1,0 +1,37 @@
+// Terraform saves a remote state at most every 20 s, and only when a resource is done. So a deploy that is killed during
+// the convergence loses the machines that it has just created. A server has no room for a third node.
+import { OpStateStore, readSpec } from '../cluster/index.js';
+import type { Environment } from '../environment/index.js';
+import { digestOf, QuorateError } from '../schema/index.js';
+import type { ConfigOf, quorateHostedMachine } from '../schema/resources/index.js';
+
+type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
+
+/** Digest of the attributes that a machine is created with, and that cannot be changed in place. */
+export function declarationOf({ slot, zone, image, architecture, host, gateway, listener, seed }: Config): string {
+  return digestOf({ slot, zone, image, architecture, host, gateway, listener, seed });
+}
+
+/** The running machine that an interrupted convergence has left for exactly this declaration. A create reuses it. */
+export async function unsavedMachine(
+  environment: Environment,
+  config: Config,
+): Promise<{ readonly id: string; readonly address: string } | undefined> {
+  const id = (await readSpec(environment.store))?.members[config.slot]?.machine_id;
+  if (id === undefined) return undefined;
+  const { established, declaredLost, dissolved } = await new OpStateStore(environment.store).read();
+  if (dissolved || established?.includes(id) || declaredLost.includes(id)) return undefined;
+  const client = await environment.platformClient();
+  const machine = (await client.hosting?.holders())?.find((holder) => holder.id === id);
+  if (machine?.unsaved !== declarationOf(config) || !config.node_addresses.includes(machine.address)) return undefined;
+  return (await client.state(id)) === 'running' ? { id, address: machine.address } : undefined;
+}
+
+/** The error for a plan that replaces such a machine, which the state does have: it would become its own replacement. */
+export function replacedTooEarly(id: string): QuorateError {
+  return new QuorateError(
+    'QRT-NO-ADDRESS',
+    `${id} cannot be replaced yet, because the deploy that created it was interrupted`,
+    'Nothing was changed. Deploy once without -replace or a taint; whatever its result, you can then replace the machine.',
+  );
+}
