@@ -300,7 +300,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       );
       await reader.type('export QUORATE_ENGINE_MIRROR=http://127.64.203.9:9');
       await reader.next();
-      await reader.next(/Upgrade the 2 standbys.*to openbao@2\.7\.2 works/, { shares });
+      await reader.next(/Upgrade the 2 standbys.*No break found in the upgrade .* to openbao@2\.7\.2/, { shares });
       await reader.next(/"verdict": "works"/, { shares });
       await reader.next(/It was not decrypted.*and restores/);
       await reader.type('unset QUORATE_ENGINE_MIRROR VAULT_TOKEN');
