@@ -1,9 +1,12 @@
 // Terraform saves a remote state at most every 20 s, and only when a resource is done. So a deploy that is killed during
 // the convergence loses the machines that it has just created. A server has no room for a third node.
+import { setTimeout as delay } from 'node:timers/promises';
 import { OpStateStore, readSpec } from '../cluster/index.js';
 import type { Environment } from '../environment/index.js';
-import { digestOf, QuorateError } from '../schema/index.js';
+import { digestOf, duration, QuorateError } from '../schema/index.js';
 import type { ConfigOf, quorateHostedMachine } from '../schema/resources/index.js';
+
+const SAVE_INTERVAL_MS = 20_000;
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 
@@ -25,6 +28,19 @@ export async function unsavedMachine(
   const machine = (await client.hosting?.holders())?.find((holder) => holder.id === id);
   if (machine?.unsaved !== declarationOf(config) || !config.node_addresses.includes(machine.address)) return undefined;
   return (await client.state(id)) === 'running' ? { id, address: machine.address } : undefined;
+}
+
+/**
+ * Waits so long that Terraform saves its state when the calling resource is done. The rest of an interrupted convergence
+ * can be shorter than that, and a machine is not reused once it has ended.
+ */
+export async function waitUntilSaveIsDue(
+  id: string,
+  signal: AbortSignal,
+  progress: (line: string) => void,
+): Promise<void> {
+  progress(`waiting ${duration(SAVE_INTERVAL_MS)}, so that Terraform saves ${id} in its state`);
+  await delay(SAVE_INTERVAL_MS, undefined, { signal });
 }
 
 /** The error for a plan that replaces such a machine, which the state does have: it would become its own replacement. */

@@ -5,13 +5,14 @@ import { isRemote } from '../../platforms/index.js';
 import { quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
+import { waitUntilSaveIsDue } from '../unsaved-machine.js';
 
 /** The enrollment of a machine: our signer certifies the machine's own key for what the machine is. */
 export const member = defineResource(quorateMember).handledBy({
   plan: ({ prior, set }) => {
     if (prior === null || !prior.enrolled) set('enrolled', true);
   },
-  create: async ({ provider, config, signal }) => {
+  create: async ({ provider, config, signal, progress }) => {
     const environment = provider.environment(config.environment);
     const client = await environment.platformClient();
     // The cluster starts and enrols it when it is its turn.
@@ -25,6 +26,8 @@ export const member = defineResource(quorateMember).handledBy({
       throw error;
     }
     await client.claim(config.machine_id);
+    const isReused = client.hosting && provider.run.created.has(config.machine_id);
+    if (isReused) await waitUntilSaveIsDue(config.machine_id, signal, progress);
     return { id: config.machine_id };
   },
   update: async ({ provider, config, signal }) => {
