@@ -13,17 +13,16 @@ export const USED_BY: readonly (readonly [paths: RegExp, shards: string])[] = [
   [/^(CHANGELOG|CONTRIBUTING|SECURITY|docs\/(architecture|figures|testing))\.md$/, ''],
   [/^(biome\.json|knip\.jsonc|\.dependency-cruiser\.cjs)$/, ''],
   [
-    /^(docs\/|examples\/|README\.md|action\.yml)/,
-    'administrators adoption aws-guides azure google hosts in-place manual packages parts plugins rehearse workloads',
+    /^(docs\/|README\.md|action\.yml)/,
+    'administrators adoption aws-guides azure google hosts in-place manual packages parts plugins qemu-servers rehearse servers workloads',
   ],
   [/^src\/(constructs|platforms)\/aws\//, 'aws machines packages parts qemu terraform'],
   [/^src\/(constructs|platforms)\/azure\//, 'azure parts terraform'],
   [/^src\/(constructs|platforms)\/google\//, 'google parts terraform'],
-  [/^src\/monitoring\//, 'aws manual monitoring'],
-  [/^src\/operations\/adopt\//, 'adoption aws-guides in-place installations manual rehearse snapshots'],
-  [/^src\/operations\/compact\//, 'large manual year'],
-  [/^src\/operations\/reboot\//, 'qemu year'],
-  [/^src\/operations\/rehearse\//, 'adoption manual rehearse'],
+  [/^src\/monitoring\//, 'aws manual monitoring vault vault2'],
+  [/^src\/operations\/adopt\/(in-place|preflight)\//, 'adoption aws-guides in-place installations manual'],
+  [/^src\/operations\/compact\//, 'large manual openbao-repairs'],
+  [/^src\/operations\/rehearse\//, 'adoption manual rehearse restores'],
 ];
 
 /** Those of the changed files that can affect the suite. Paths are relative to the project. */
