@@ -1,6 +1,7 @@
 // The file with the current result of each suite.
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { writeDurably } from '../../../src/lib/atomic-file.js';
 
 const result = z.object({
   /** Of the last run. */
@@ -40,7 +41,5 @@ export function recordResult(file: string, ids: readonly string[], id: string, o
   const before = readResults(file);
   const results = { ...before, [id]: { outcome, pass: outcome === 'passed' ? run : before[id]?.pass } };
   const lines = ids.filter((key) => key in results).map((key) => `  "${key}": ${JSON.stringify(results[key])}`);
-  const draft = `${file}.${process.pid}`;
-  writeFileSync(draft, `{\n${lines.join(',\n')}\n}\n`);
-  renameSync(draft, file);
+  writeDurably(file, `{\n${lines.join(',\n')}\n}\n`, 0o644);
 }

@@ -11,7 +11,7 @@ export const PATIENCE_MS = 300_000;
 /** A trouble that needs more commands is not repaired by them. */
 const MOST_COMMANDS = 3;
 
-/** Runs `quorate status` until it shows  */
+/** Runs `quorate status` until it shows this. */
 export function observeStatus(lab: Lab, what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
   const ask = async () => {
     const report = await lab.status();
