@@ -248,7 +248,7 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
     test('from Vault to OpenBao', () =>
       reader.page('guides/openbao', async () => {
         reader.edit('main.ts', "engine: Engine.vault('1.21.4')", OPENBAO);
-        await reader.next(/QRV-ENGINE-REPLACED/, { code: 3 });
+        expect(await reader.next(/3 machines replaced/, { code: 3 })).toContain('QRV-ENGINE-REPLACED');
         await reader.next(/0 acknowledged writes lost/);
         await hasSecret();
         // `long/engines/early-election` runs these on a cluster that needs them.
