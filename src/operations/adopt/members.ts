@@ -40,6 +40,7 @@ export const ARRIVAL_MS = 15 * 60_000;
 const VOTES_MS = 3 * 60_000;
 /** Health code of a Vault that has concluded that it was removed. A slow joiner can, while it replays the log. */
 export const REMOVED = 530;
+const JOIN_ATTEMPTS = 8;
 /** Entries that a node may be behind, or this part of the log. */
 const SLACK = { entries: 100, share: 0.01 };
 /** A former leader stays for so long, because clients that it redirected repeat their requests there. */
@@ -47,7 +48,9 @@ const REDIRECTED_MS = 5_000;
 
 /**
  * Joins one machine, which gets no vote yet, and proves it: unsealed, in sync, and a write through it succeeds. Continues
- * where an interrupted run stopped.
+ * where an interrupted run stopped. A joiner that concludes that it was removed is wiped, and joins again.
+ *
+ * @throws QuorateError `QRT-NOT-REACHED`
  */
 export async function bringIn(
   ctx: RunContext,
@@ -55,6 +58,21 @@ export async function bringIn(
   node: string,
   shares: readonly string[],
 ): Promise<void> {
+  const agent = await ctx.access.platform.agent(node);
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await joinOnce(ctx, adoption, node, shares);
+    } catch (error) {
+      ctx.signal.throwIfAborted();
+      // The engine can shut down during any request, so the error does not show the cause.
+      const status = await agent.status().catch(() => undefined);
+      if (attempt === JOIN_ATTEMPTS || status?.engine.health_code !== REMOVED) throw error;
+      ctx.progress(`${node} reports that it was removed, after replaying its first log entries; it joins again`);
+    }
+  }
+}
+
+async function joinOnce(ctx: RunContext, adoption: AdoptionContext, node: string, shares: readonly string[]) {
   const non_voter = votesLast(ctx);
   const view = non_voter ? await adoption.cluster.observe(ctx, adoption.joining) : await held(ctx, adoption);
   const agent = await ctx.access.platform.agent(node);
