@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
+import { EngineUnreachable } from '../../engine/index.js';
 import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
 import { headOf, isMutating, type OperationState, type PlannedStep, problemError } from '../model/index.js';
 import { leaderOf, type Observation, observe } from '../observe/observe.js';
@@ -45,6 +46,11 @@ export function pauseAfter(observationMs: number, waitedMs: number): number {
 /** For how long the plan is made again when a step finds no leader: under load an unplanned election takes seconds. */
 const LEADERLESS_MS = 20_000;
 
+/** Steps that only write settings. They can be repeated even if the engine still carries out the unanswered request. */
+const SETTINGS_STEPS: readonly Step['type'][] = ['secure', 'keep-settings', 'hold', 'release', 'settle'];
+/** How many of them may time out in one convergence. */
+const TOLERATED_TIMEOUTS = 3;
+
 /** After these steps the engine's settings are compared again: a snapshot, for example, brings older ones back. */
 const REWRITES: readonly Step['type'][] = ['keep-settings', 'restore'];
 
@@ -89,6 +95,7 @@ async function untilConverged(convergence: Running): Promise<Observation> {
   const desired = desiredOf(spec);
   let opState = beginOperation(await memory.read());
   let leaderlessSince: number | null = null;
+  let timeouts = 0;
   let engine: string | undefined;
   for (;;) {
     signal.throwIfAborted();
@@ -129,17 +136,26 @@ async function untilConverged(convergence: Running): Promise<Observation> {
       opState = await runHead({ ...convergence, pauseMs }, head, opState, memory);
       leaderlessSince = null;
     } catch (error) {
-      if (!isLeaderless(error)) {
+      if (isLeaderless(error)) {
+        leaderlessSince ??= now;
+        if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
+      } else if (isSettingsTimeout(error, head) && timeouts < TOLERATED_TIMEOUTS) {
+        timeouts += 1;
+        convergence.progress(`${reasonOf(error)}; trying again`);
+      } else {
         await repairBeforeFailing(convergence, head, planContextOf(desired, observation.observed, capabilities, now));
         throw error;
       }
-      leaderlessSince ??= now;
-      if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
       opState = await memory.read();
       await delay(pauseMs, undefined, { signal });
     }
     await memory.write(opState);
   }
+}
+
+function isSettingsTimeout(error: unknown, head: readonly PlannedStep[]): boolean {
+  const isTimeout = error instanceof EngineUnreachable && error.kind === 'timeout';
+  return isTimeout && head.some(({ step }) => SETTINGS_STEPS.includes(step.type));
 }
 
 /** A setting that cannot be corrected fails the deploy, but only after lost voters are replaced. */
