@@ -42,5 +42,9 @@ describe.runIf(HAS_RIG)('the stack of init --hosts', { timeout }, () => {
       'the random mistakes of seed %d cost nothing, with the engine %s',
       (seed, engine) => new InitStack(team).play(seed, engine),
     );
+
+    if (store === 'local')
+      test('an upgrade is not applied with an outdated store or state', () =>
+        new InitStack(team).playDuringUpgrade(SEEDS[0]));
   });
 });

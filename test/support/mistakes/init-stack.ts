@@ -56,6 +56,15 @@ export class InitStack extends Deployment {
     });
   }
 
+  /** Plays a sequence with an outdated store or state, while the stack has the next release. */
+  async playDuringUpgrade(seed: number): Promise<void> {
+    const { team } = this;
+    const { version, releases } = team;
+    const pending = () => team.edit(`openbao('${version}')`, `openbao('${releases[releases.indexOf(version) + 1]}')`);
+    this.clusterId = (await (await team.admin()).health()).body?.cluster_id ?? '';
+    await losingNothing(team, () => playSequence(this, seed, { among: ['store aged', 'state aged'], pending }));
+  }
+
   edit(change: Partial<Placement>): () => void {
     const { team, stack: before } = this;
     const undos = [

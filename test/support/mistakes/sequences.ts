@@ -107,6 +107,8 @@ interface Choices {
   readonly among?: readonly Mistake[];
   /** Reverts the last upgrade in the stack. At most one other mistake is then made. @default none */
   readonly revert?: (() => Undo) | undefined;
+  /** A correct edit, which the mistakes must keep from being applied. It is undone with them. @default none */
+  readonly pending?: () => Undo;
 }
 
 /**
@@ -115,7 +117,7 @@ interface Choices {
  * @returns whether `-target` got around the refusal of a downgrade, so that the last deploy replaced a node
  */
 export async function playSequence(site: Deployment, seed: number, choices: Choices = {}): Promise<boolean> {
-  const { among = mistakesOn(site), revert } = choices;
+  const { among = mistakesOn(site), revert, pending } = choices;
   const sequence = fc.record({
     mistakes: fc.uniqueArray(fc.constantFrom(...among), {
       minLength: revert ? 0 : 1,
@@ -135,6 +137,7 @@ export async function playSequence(site: Deployment, seed: number, choices: Choi
     const before = await site.machines();
     let isTargeted = false;
     if (revert) undos.push(revert());
+    if (pending) undos.push(pending());
     for (const name of mistakes.filter((one) => !isNewLab(site, one, mistakes))) {
       undos.unshift(await MISTAKES[name](site));
     }
