@@ -19,6 +19,11 @@ export function endpointUrl({ names, balancer_address, port, client_tls, hosts }
   return host === null ? null : `https://${host}:${port ?? PORTS.api}`;
 }
 
+/** The issuer that a deploy sets on servers without an endpoint; undefined for a node with an address of its own. */
+export function defaultIssuerAt({ port }: ClusterSpec, address: string): string | undefined {
+  return hasPortBlock(address) ? `https://${ipOf(address)}:${port ?? PORTS.api}` : undefined;
+}
+
 /** Whether a URL depends on this node. Names are not resolved. */
 function pointsTo(spec: ClusterSpec, text: string, { machine_id, slot, address, serverStays }: UrlTarget): boolean {
   if (!URL.canParse(text)) return false;
@@ -31,6 +36,8 @@ function pointsTo(spec: ClusterSpec, text: string, { machine_id, slot, address, 
   const isClientPort = Number(port || (protocol === 'https:' ? 443 : 80)) === (spec.port ?? PORTS.api);
   return isClientPort && !serverStays && hostname !== spec.balancer_address;
 }
+
+const TOKEN_ISSUER = 'identity/oidc/config';
 
 const CONSEQUENCES = {
   issuer: 'OIDC clients compare the issuer, and fetch its keys there',
@@ -73,16 +80,31 @@ function fixOf(spec: ClusterSpec, { kind, path }: PublishedUrl): string {
 /** URLs in use that depend on a single node. Allowing a redirect to each node harms nobody. */
 export function nodeUrlProblems(spec: ClusterSpec, { urls }: PublishedUrls): readonly Problem[] {
   const inUse = urls.filter(({ isUsed, kind }) => isUsed && kind !== 'redirect');
-  return findings(spec, inUse, Object.values(spec.members), '');
+  return [
+    ...findings(spec, inUse, Object.values(spec.members), ''),
+    ...inUse.flatMap((one) => formerServer(spec, one)),
+  ];
 }
 
-/** What points to machines that a plan destroys. An unused issuer counts if it is set: it would stay behind. */
+/** No plan has warned of the default issuer if it was not in use when its server left. */
+function formerServer(spec: ClusterSpec, issuer: PublishedUrl): Problem[] {
+  const current = Object.values(spec.members).flatMap(({ address }) => defaultIssuerAt(spec, address) ?? []);
+  const hasDefaultForm =
+    issuer.path === TOKEN_ISSUER && new RegExp(`^https://[\\d.]+:${spec.port ?? PORTS.api}$`).test(issuer.url);
+  if (!hasDefaultForm || current.length === 0 || [...current, endpointUrl(spec)].includes(issuer.url)) return [];
+  const message = `${issuer.path} points to ${issuer.url}, which is no server of this cluster: ${CONSEQUENCES.issuer}`;
+  return [{ code: 'QRT-NODE-URL', message, fix: fixOf(spec, issuer) }];
+}
+
+/** What points to machines that a plan destroys. An unused issuer counts if a person has set it: it would stay behind. */
 export function destroyedUrlProblems(
   spec: ClusterSpec,
   { urls, unread }: PublishedUrls,
   destroyed: readonly UrlTarget[],
 ): readonly Problem[] {
-  const relevant = urls.filter(({ isUsed, followsLeader }) => isUsed || !followsLeader);
+  const isDefault = ({ path, url }: PublishedUrl) =>
+    path === TOKEN_ISSUER && destroyed.some(({ address }) => url === defaultIssuerAt(spec, address));
+  const relevant = urls.filter((one) => one.isUsed || !(one.followsLeader || isDefault(one)));
   return [...findings(spec, relevant, destroyed, ', which this plan destroys'), ...unreadProblems(unread)];
 }
 

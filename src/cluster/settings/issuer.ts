@@ -1,6 +1,5 @@
 import type { EngineClient } from '../../engine/index.js';
-import { hasPortBlock, ipOf, PORTS } from '../../schema/index.js';
-import { endpointUrl } from '../node-urls/findings.js';
+import { defaultIssuerAt, endpointUrl } from '../node-urls/findings.js';
 import { providerIssuers } from '../node-urls/read.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import type { Setting } from './setting.js';
@@ -16,8 +15,11 @@ const PROVIDER = 'identity/oidc/provider/default';
  */
 export function issuerSettings(spec: ClusterSpec): readonly Setting[] {
   const endpoint = endpointUrl(spec);
-  const server = Object.values(spec.members).find(({ address }) => hasPortBlock(address));
-  const issuer = endpoint ?? (server && `https://${ipOf(server.address)}:${spec.port ?? PORTS.api}`);
+  const issuer =
+    endpoint ??
+    Object.values(spec.members)
+      .map(({ address }) => defaultIssuerAt(spec, address))
+      .find(Boolean);
   if (issuer === undefined) return [];
   const isSet = async (engine: EngineClient) => Boolean((await engine.read(PATH))?.['issuer']);
   return [

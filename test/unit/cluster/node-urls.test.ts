@@ -49,6 +49,18 @@ test('an issuer is reported once it is used, and without an endpoint the fix beg
   ]);
 });
 
+test('an unused issuer of a server that leaves is reported only if a person has set it', () => {
+  const problems = (url: string) => destroyedUrlProblems(SERVERS, published(url, { isUsed: false }), [node]);
+  expect(problems('https://10.0.0.1:8200')).toEqual([]);
+  expect(problems('https://one.example.test:8200')).toHaveLength(1);
+});
+
+test('an issuer on a former server is reported once it is used', () => {
+  const problems = (isUsed: boolean) => nodeUrlProblems(SERVERS, published('https://10.0.0.9:8200', { isUsed }));
+  expect(problems(false)).toEqual([]);
+  expect(problems(true)).toMatchObject([{ message: expect.stringContaining('no server of this cluster') }]);
+});
+
 test('a plan names the mounts that it could not read', () => {
   expect(destroyedUrlProblems(SERVERS, { urls: [], unread: ['pki/'] }, [node])[0]?.message).toContain('pki/');
 });
