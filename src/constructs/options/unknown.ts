@@ -4,6 +4,7 @@ import type { Construct } from 'constructs';
 import { diffChars } from 'diff';
 import { UNKNOWN_OPTIONS } from '../../schema/resources/index.js';
 import { pinned } from '../pinned.js';
+import { explainingTokens, tokensIn } from './tokens.js';
 
 /** Valid option names, nested like the options. `true` has none below it, and `*` stands for every key of a map. */
 type Names = true | { readonly [name: string]: Names };
@@ -23,7 +24,7 @@ export function withOptionWarnings<T>(scope: Construct, owner: string, props: ob
     // A review may have nothing but the plan. A variable is in the plan, and changes no resource.
     pinned(new TerraformVariable(scope, 'unknown-options', { default: unknown }), UNKNOWN_OPTIONS);
   }
-  return explainingErrors(unknown, build);
+  return explainingErrors(unknown, () => explainingTokens(tokensIn(owner, props), build));
 }
 
 /**
@@ -36,7 +37,8 @@ export function trackOptions(owner: string, target: object, methods: Readonly<Re
     const original: (...args: unknown[]) => object = Reflect.get(target, method);
     Reflect.set(target, method, function (this: object, ...args: unknown[]) {
       const own = args.flatMap((value, index) => unknownIn(`${owner}.${method}`, value, names[index] ?? true));
-      const result = explainingErrors(own, () => original.apply(this, args));
+      const tokens = args.flatMap((value) => tokensIn(`${owner}.${method}`, value));
+      const result = explainingErrors(own, () => explainingTokens(tokens, () => original.apply(this, args)));
       REMEMBERED.set(result, [...(REMEMBERED.get(this) ?? []), ...own]);
       return result;
     });
