@@ -2,6 +2,7 @@ import { LocalBackend, TerraformLocal, type TerraformStack } from 'cdktf';
 import { pinned } from './pinned.js';
 import { originalName } from './renamed.js';
 import { useSharedState } from './shared-state.js';
+import { inProject } from './state-path.js';
 
 /**
  * Keeps the state of a configuration stack with that of its environment: in the environment's directory, until
@@ -12,7 +13,7 @@ import { useSharedState } from './shared-state.js';
  */
 export function storeStateWith(stack: TerraformStack, environment: string): void {
   const name = originalName(stack, environment);
-  new LocalBackend(stack, { path: `../../../.quorate/${name}/${stack.node.id}.tfstate` });
+  new LocalBackend(stack, { path: inProject(stack, `../../../.quorate/${name}/${stack.node.id}.tfstate`) });
   pinned(new TerraformLocal(stack, 'state-with', name), 'quorate_state_with');
   useSharedState(stack, stack);
 }

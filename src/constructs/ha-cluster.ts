@@ -36,6 +36,7 @@ import { resolveReleases } from './releases.js';
 import { keepRenamedState, originalName } from './renamed.js';
 import { assertSealPossible } from './seal-rules.js';
 import { useSharedState } from './shared-state.js';
+import { keepStateInProject } from './state-path.js';
 
 const NO_REPLICATION =
   "Replication needs Vault Enterprise, which Quorate does not run. Instead ship snapshots (Snapshots.every('1h').copyTo(…)), " +
@@ -70,6 +71,7 @@ export class HaCluster extends Construct {
     const environment = environmentOf(stack, rehearsal);
     if (!rehearsal) keepRenamedState(stack);
     if (!rehearsal) useSharedState(this, stack);
+    if (!rehearsal) keepStateInProject(stack);
     new RehearsalState(this, 'state', rehearsal);
     const { engine, snapshots } = props;
     const platform: Platform = rehearsal ? new RehearsalPlatform(props.platform) : props.platform;

@@ -9,6 +9,7 @@ import { LocalPlatform } from './local/platform.js';
 import type { Placement, PlacementRequest } from './placement.js';
 import type { Platform } from './platform.js';
 import { originalName } from './renamed.js';
+import { inProject } from './state-path.js';
 
 /** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
 const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
@@ -68,7 +69,7 @@ export class RehearsalState extends Construct {
       backend.node.scope?.node.tryRemoveChild(backend.node.id);
     }
     // Relative to the stack's output directory, in which cdktf runs Terraform.
-    const local = { path: `../../../.quorate/${environmentOf(stack, true)}/terraform.tfstate` };
+    const local = { path: inProject(stack, `../../../.quorate/${environmentOf(stack, true)}/terraform.tfstate`) };
     stack.addOverride('terraform.backend', { local });
   }
 }

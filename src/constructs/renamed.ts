@@ -1,9 +1,9 @@
 // An environment keeps the name that it was created with: its machines, certificates and cloud resources carry it.
 import { Aspects, LocalBackend, TerraformStack } from 'cdktf';
 import * as z from 'zod';
+import { localStatePath } from './state-path.js';
 
 const context = z.object({ renamed: z.record(z.string(), z.string()) });
-const local = z.object({ terraform: z.object({ backend: z.object({ local: z.object({ path: z.string() }) }) }) });
 
 /** The name that an environment was created with. `quorate rename` records it in `cdktf.json`. */
 export function originalName(stack: TerraformStack, name: string = stack.node.id): string {
@@ -29,9 +29,8 @@ export function keepRenamedState(stack: TerraformStack): void {
   });
   Aspects.of(stack).add({
     visit: (node) => {
-      const path =
-        node instanceof LocalBackend && local.safeParse(node.toTerraform()).data?.terraform.backend.local.path;
-      if (!path) return;
+      const path = localStatePath(node);
+      if (path === undefined || !(node instanceof LocalBackend)) return;
       const kept = path
         .replace(`.quorate/${id}/`, `.quorate/${original}/`)
         .replace(`terraform.${id}.tfstate`, `terraform.${original}.tfstate`);
