@@ -11,11 +11,12 @@ const lab = Lab.create({ label: 'stall' });
 afterAll(() => lab.remove());
 
 it('a first deploy succeeds although the engine stalls while its settings are written', async () => {
-  let pid: number | undefined;
+  let hasStalled = false;
   const onLine = (line: string) => {
     const node = /^ {2}secure (\S+):/.exec(line)?.[1];
-    if (node === undefined || pid !== undefined) return;
-    pid = new Evidence(lab).json('machines', node, 'engine.pid').pid;
+    if (node === undefined || hasStalled) return;
+    hasStalled = true;
+    const { pid } = new Evidence(lab).json('machines', node, 'engine.pid') as { pid: number };
     signal(pid, 'SIGSTOP');
     setTimeout(() => signal(pid, 'SIGCONT'), STALL_MS);
   };

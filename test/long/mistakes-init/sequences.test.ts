@@ -45,6 +45,6 @@ describe.runIf(HAS_RIG)('the stack of init --hosts', { timeout }, () => {
 
     if (store === 'local')
       test('an upgrade is not applied with an outdated store or state', () =>
-        new InitStack(team).playDuringUpgrade(SEEDS[0]));
+        new InitStack(team).playDuringUpgrade(SEEDS[0] ?? 1));
   });
 });

@@ -31,7 +31,7 @@ function joiner(lostRaces: number, open: (isRemoved: boolean) => void = () => un
     observe: async () => ({ engine: leader, ledFor: 60_000, appliedIndex: 1, members: joins() ? [{ id: NODE }] : [] }),
   };
   const ctx = { ...context({ agents: { [NODE]: agent }, engines: { [NODE]: own } }), progress: () => undefined };
-  return { calls, joins, run: () => bringIn(ctx, { cluster, joining: {} }, NODE, []) };
+  return { calls, joins, run: () => bringIn(ctx as never, { cluster, joining: {} } as never, NODE, []) };
 }
 
 test('a joiner that concludes that it was removed is wiped, removed and joined again, under a renewed hold', async () => {
