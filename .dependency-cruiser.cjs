@@ -40,7 +40,7 @@ const ARROWS = {
   ],
   sandbox: ['environment', 'cluster', 'custody', 'image', 'engine', 'snapshots', 'cloud-clients'],
   terraform: ['review', 'environment', 'platforms', 'cluster', 'image', 'engine', 'distribution'],
-  review: ['platforms/resources', 'engine/formats'],
+  review: ['platforms/resources', 'engine/formats', 'custody/pgp'],
   environment: [
     'platforms',
     'cluster',

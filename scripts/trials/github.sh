@@ -19,7 +19,7 @@ quorate upgrade lab --workflow
 # The lab is reviewed in place of a stack on AWS.
 review=.github/workflows/quorate.yml
 edit $review 'stack prod' 'stack lab'
-perl -0pi -e 's/.*hashFiles.*\n.*aws-actions.*\n(?: {8}.*\n)+//; s/if: hashFiles.*\n +//' $review
+perl -0pi -e 's/if: "hashFiles.*\n +//' $review
 git init --initial-branch main
 git add --all
 git -c user.name=trial -c user.email=trial@example.com commit --message 'Add a lab'

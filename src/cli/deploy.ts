@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { originalName } from '../environment/index.js';
+import { findProjectDir, originalName } from '../environment/index.js';
 import { type CommandIO, drawsLists, processIO, wrap } from '../lib/index.js';
 import { ALLOW_OLDER, DEPLOYING, REBUILD_STATE } from '../platforms/index.js';
 import {
@@ -8,6 +8,7 @@ import {
   isReviewJson,
   parseJson,
   postApplyResult,
+  projectsOf,
   type Review,
   refusalOf,
   render,
@@ -17,13 +18,15 @@ import { isRehearsal, LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } f
 import { approval, who } from '../state/index.js';
 import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
+import { configurationDigest } from '../terraform/offline/revision.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
+import type { VariableOptions } from '../terraform/variables.js';
 import { ask } from './confirm.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
 import { lockingReleases } from './engine/lock.js';
 import { EXIT, printError, runCommand, withExitCodes } from './exit.js';
-import { detailsOption, type ReportOptions } from './review-options.js';
+import { addVariableOptions, detailsOption, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
 
 /**
@@ -35,7 +38,7 @@ function isCi({ env }: Pick<CommandIO, 'env'>): boolean {
   return CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(env[variable] ?? ''));
 }
 
-interface Options {
+interface Options extends VariableOptions {
   readonly autoApprove: boolean;
   readonly approved?: string;
   readonly ack?: string;
@@ -56,14 +59,18 @@ applied; anything else is applied after a "yes" on the terminal, or at once with
 
 With --approved FILE only what was approved is applied: FILE is the review, written by \`quorate review --stack ENV
 --format json\`. If the new plan does the same, that very plan is applied, else nothing is, and the difference is shown.
+After a review with --against, the stack must be the reviewed one, and its plan may do nothing more or worse.
 
 Ctrl-C asks Terraform to stop: it finishes or undoes what it is doing and saves the state. Deploy again to continue.
 
 Exit codes: 0 applied or nothing to do, 1 planning or applying failed, 4 refused by the review, 64 wrong usage.`;
 
+const VARIABLES_NOT_KEPT =
+  'warning: --var and --var-file are not kept. `quorate heal` replaces a lost machine only if terraform.tfvars or TF_VAR_NAME has the same values.';
+
 /** `quorate deploy ENV`: plan, review, confirmation, apply; with no cdktf-cli. */
 export function deployCommand(io: CommandIO = processIO): Command {
-  return new Command('deploy')
+  return addVariableOptions(new Command('deploy'))
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'apply without asking', false)
     .option('--approved <file>', 'apply only if the changes are those of this approved review (JSON)')
@@ -80,7 +87,7 @@ export function deployCommand(io: CommandIO = processIO): Command {
 
 /** `quorate destroy ENV`: destroys everything in the stack, on any platform. */
 export function destroyCommand(io: CommandIO = processIO): Command {
-  const command = new Command('destroy')
+  const command = addVariableOptions(new Command('destroy'))
     .argument('<environment>', 'stack of the project, for example lab')
     .option('--auto-approve', 'destroy without asking', false)
     .addOption(localOption())
@@ -117,8 +124,7 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
         : 'Add --auto-approve, or --approved FILE to apply a review that was approved.',
     );
   }
-  const { ack } = options;
-  const report = { securityOnly: false, fail: false, verbose: false, ...(ack !== undefined && { ack }) };
+  const report = { securityOnly: false, fail: false, verbose: false, ...options };
   if (options.rebuildState) process.env[REBUILD_STATE] = originalName(io.cwd, environment);
   if (options.allowOlder) process.env[ALLOW_OLDER] = originalName(io.cwd, environment);
   process.env[DEPLOYING] = options.destroy ? '0' : '1';
@@ -159,7 +165,7 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
     if (review.decision === 'nothing') return await end('nothing');
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
-    const refusal = approved === null ? blocked : unapproved(approved, review);
+    const refusal = approved === null ? blocked : unapproved(io, approved, review, plan);
     if (refusal === null) plan.provider.accept();
     if (!options.json && ((approved === null && !options.isStep) || refusal !== null)) {
       const colour = io.interactive && !io.env['NO_COLOR'];
@@ -180,6 +186,7 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
       await releaseUnfinished(io, environment, plan.json);
     }
     const applied = await apply(io, plan, options.json, approvalOf(io, approved, asks));
+    if (applied.succeeded && !options.destroy && (options.var || options.varFile)) io.note(VARIABLES_NOT_KEPT);
     if (options.post === 'github') await postResult(review, applied);
     return await end(applied.succeeded ? 'applied' : 'failed', applied);
   } finally {
@@ -201,8 +208,9 @@ async function firstStepsOf(io: CommandIO, name: string, plan: StackPlan): Promi
   ]);
 }
 
-function unapproved(approved: Review, review: Review): string | null {
-  const refusal = refusalOf(approved, review);
+function unapproved({ cwd }: CommandIO, approved: Review, review: Review, { dir }: StackPlan): string | null {
+  const digest = approved.approval?.configuration && configurationDigest({ root: findProjectDir(cwd), dir });
+  const refusal = refusalOf(approved, review, digest);
   if (refusal === null) return null;
   return `QRT-REVIEW-NOT-APPROVED: ${refusal.join('\n')}\nNothing was applied. Review the new plan and have it approved.`;
 }
@@ -280,6 +288,8 @@ function readApproved(file: string, environment: string): Review {
     );
   }
   const review = toReview(json);
+  const stack = review.plan.base && projectsOf(review)?.find(({ name }) => name === environment);
+  if (stack) return stack.review;
   if (review.environment === environment) return review;
   throw new QuorateError(
     'QRT-REVIEW-FILE',

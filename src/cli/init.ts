@@ -1,12 +1,20 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { refreshReleaseData } from '../engine/index.js';
 import { type CommandIO, privateCaFix, processIO } from '../lib/index.js';
 import { NEWEST_TESTED, shippedReleaseData, supportedMinorOf, supportGap } from '../schema/index.js';
+import { outputOf } from '../terraform/synthesis.js';
 import { ask } from './confirm.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
-import { configurationLines, IGNORED, mainLines, type ProjectStyle, prodLines, projectFiles } from './init/files.js';
+import {
+  configurationLines,
+  ignoredLines,
+  mainLines,
+  type ProjectStyle,
+  prodLines,
+  projectFiles,
+} from './init/files.js';
 import { generateOperatorKey } from './init/holders.js';
 import { packageManagerOf } from './init/package-manager.js';
 import {
@@ -21,6 +29,7 @@ import {
   withFork,
 } from './init/packages.js';
 import { TEMPLATES } from './init/platform-stacks.js';
+import { reviewWorkflow } from './init/review-workflow.js';
 import { type TargetOptions, targetOf } from './init/target.js';
 
 /** How long the vendor may take. */
@@ -66,17 +75,23 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const forked = options.cdk === 'cdktn' ? withFork(known) : null;
   const manager = packageManagerOf(cwd);
   const { withConfiguration } = options;
-  const style: ProjectStyle = { suffix: known.type === 'module' ? '.js' : '', manager, withConfiguration };
-  const target = await targetOf(io, options, manager.run);
   const isProject = exists('cdktf.json');
+  const suffix = known.type === 'module' ? '.js' : '';
+  const style: ProjectStyle = { suffix, manager, withConfiguration, ...(isProject && pathsOf(cwd)) };
+  const target = await targetOf(io, options, manager.run);
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
   const hasCluster = target?.parts.engine !== undefined;
   const version = writesStack && !hasCluster ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
-  const files = { ...(isEmpty && { 'package.json': NEW_PACKAGE.text }), ...projectFiles(style, version, target) };
+  const workflow = reviewWorkflow(cwd, target === undefined);
+  const files = {
+    ...(isEmpty && { 'package.json': NEW_PACKAGE.text }),
+    ...projectFiles(style, version, target),
+    [workflow.path]: workflow.text,
+  };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
   const specs = missingPackages(forked ?? known, { ...target?.packages, ...(forked && FORK) });
-  const obstacle = missing.some(([name]) => name.startsWith('.github/')) ? obstacleInCi(known) : null;
+  const obstacle = exists(workflow.path) ? null : obstacleInCi(known);
   const needsQuorate = obstacle === 'git' || (target !== undefined && !hasQuorate(cwd, known));
 
   const changes = [
@@ -99,7 +114,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
       `${JSON.stringify({ ...(isEmpty && { private: true }), ...forked }, null, 2)}\n`,
     );
   if (obstacle) io.print(FOR_WORKFLOW[obstacle]);
-  for (const line of toAdd(cwd, isProject, style, target !== undefined)) io.print(line);
+  for (const line of [...toAdd(cwd, isProject, style, target !== undefined), ...workflow.advice]) io.print(line);
   try {
     if (packages.length > 0 || forked) await install(io, manager, packages, options.install);
   } finally {
@@ -135,7 +150,7 @@ function nextOf({ manager: { run }, withConfiguration }: ProjectStyle): string {
 function toAdd(cwd: string, isProject: boolean, style: ProjectStyle, onlyProd: boolean): readonly string[] {
   const ignored = readFileSync(join(cwd, '.gitignore'), 'utf8').split(/\r?\n/);
   const bare = (line: string) => line.trim().replace(/^\/|\/$/g, '');
-  const unignored = IGNORED.filter((line) => !ignored.some((each) => bare(each) === bare(line)));
+  const unignored = ignoredLines(style).filter((line) => !ignored.some((each) => bare(each) === bare(line)));
   const program = isProject ? programOf(cwd) : null;
   const hasProd = program?.includes('new ProdStack(') === true;
   const lines = (onlyProd ? prodLines(style) : mainLines(style)).filter(
@@ -159,9 +174,22 @@ function missingConfiguration(program: string, style: ProjectStyle, onlyProd: bo
   return lines.length === 0 || program.includes('ConfigurationStack') ? lines : [imported, ...lines];
 }
 
+function programFileOf(cwd: string): string | undefined {
+  return /[\w./-]+\.[cm]?[jt]s\b/.exec(readFileSync(join(cwd, 'cdktf.json'), 'utf8'))?.[0];
+}
+
+/** An existing app may have its program and its output in other directories. */
+function pathsOf(cwd: string): Pick<ProjectStyle, 'stacks' | 'output'> {
+  const stacks = relative(dirname(resolve(cwd, programFileOf(cwd) ?? 'main.ts')), join(cwd, 'stacks')) || '.';
+  return {
+    stacks: stacks.startsWith('.') ? stacks : `./${stacks}`,
+    output: relative(cwd, resolve(cwd, outputOf(cwd))),
+  };
+}
+
 /** Text of the program that cdktf.json starts; empty if it cannot be told from the command. */
 function programOf(cwd: string): string {
-  const [, file] = /([\w./-]+\.[cm]?[jt]s)\b/.exec(readFileSync(join(cwd, 'cdktf.json'), 'utf8')) ?? [];
+  const file = programFileOf(cwd);
   return file !== undefined && existsSync(join(cwd, file)) ? readFileSync(join(cwd, file), 'utf8') : '';
 }
 

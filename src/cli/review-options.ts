@@ -1,8 +1,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { FORMATS, type Format } from '../review/index.js';
+import type { VariableOptions } from '../terraform/variables.js';
 
 /** Options of all commands with a review. */
-export interface ReportOptions {
+export interface ReportOptions extends VariableOptions {
   readonly securityOnly: boolean;
   readonly fail: boolean;
   readonly verbose: boolean;
@@ -13,13 +14,27 @@ export interface ReportOptions {
 
 /** Adds the options that all commands with a review have. */
 export function addReportOptions(command: Command): Command {
-  return command
+  return addVariableOptions(command)
     .option('--security-only', 'show only whether security gets weaker', false)
     .option('--fail', 'exit 3 for any change, for jobs that expect none', false)
     .addOption(detailsOption())
     .option('--verbose', 'like --details, with attributes that do not change', false)
     .option('--ack <file>', 'acknowledged findings (default: review-acknowledgements.json, where there is one)')
     .option('--base-config <file>', 'cdk.tf.json of the base branch, to see whether prevent_destroy was removed');
+}
+
+/** Adds `--var` and `--var-file`, for every command that plans a stack. */
+export function addVariableOptions(command: Command): Command {
+  const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
+  const assignment = (value: string, earlier?: readonly string[]) => {
+    // Commander would quote the value of an invalid argument, which may be a secret.
+    if (!/^[\w-]+=/.test(value))
+      command.error('error: --var expects NAME=VALUE', { code: 'commander.invalidArgument' });
+    return collect(value, earlier);
+  };
+  return command
+    .option('--var <name=value>', 'set a Terraform variable that is no secret; can be repeated', assignment)
+    .option('--var-file <file>', 'also read Terraform variables from this file; can be repeated', collect);
 }
 
 /** `--details`, for every command that prints a review. */

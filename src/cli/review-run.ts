@@ -50,6 +50,8 @@ export async function reviewStack(
   const { planStack } = await import('../terraform/stack-plan.js');
   const plan = await planStack(name, {
     ...planning,
+    var: options.var,
+    varFile: options.varFile,
     beforePlan: async (stack) => {
       await planning.beforePlan?.(stack);
       await logInToHosts(stack, planning.cwd);

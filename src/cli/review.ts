@@ -40,6 +40,7 @@ export interface NamedPlan extends InputPlan {
 
 interface Options extends ReportOptions {
   readonly stack?: string;
+  readonly against?: string;
   readonly environment?: string;
   readonly format: Format;
   readonly out: readonly OutputFile[];
@@ -56,6 +57,9 @@ const HELP = `
 PLAN is the output of \`terraform show -json\`, a plan file, a review written with --format json, or - for standard input.
 Several plans get one report and one verdict, the most severe.
 
+With --against, no credential, store or state is needed. The review assumes that the revision is deployed and healthy,
+and also covers the environment's configuration stacks.
+
 Exit codes: 0 nothing to do, 2 changes, 3 needs approval or cannot tell, 4 blocked, 1 the review itself failed.`;
 
 /** `quorate review PLAN`, `quorate review --stack ENV`: what a plan does, and whether it may be applied. */
@@ -63,6 +67,12 @@ export function reviewCommand(): Command {
   const command = new Command('review')
     .argument('[plan...]', 'plans as JSON, plan files, or - (default: what is piped in)')
     .option('--stack <env>', 'plan this stack of the project first')
+    .addOption(
+      new Option(
+        '--against <revision>',
+        'with --stack: compare with this git revision, without access to the cluster',
+      ).conflicts(['config', 'baseConfig']),
+    )
     .option('--environment <name>', 'name of the environment in reports (default: from the plan)')
     .addOption(formatOption())
     .option(
@@ -118,6 +128,10 @@ interface Reviewed {
 }
 
 async function reviewOf(plans: readonly string[], options: Options): Promise<Reviewed> {
+  if (options.against !== undefined && options.stack === undefined) {
+    const fix = 'For example: quorate review --stack prod --against origin/main';
+    throw new QuorateError('QRT-REVIEW-INPUT', '--against needs --stack', fix);
+  }
   if ((plans.length === 0) === (options.stack === undefined)) {
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
@@ -125,14 +139,21 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
       'Specify either plans (`quorate review plan.json`) or a stack (`quorate review --stack lab`).',
     );
   }
+  if (options.stack !== undefined && options.against !== undefined) {
+    const { reviewOffline } = await import('./review/offline.js');
+    const { review, stacks } = await reviewOffline(processIO, options.stack, options.against, options);
+    const commands = stacks
+      .filter((stack) => isApplicable(review) && isApplicable(stack.review))
+      .map(
+        ({ name, configures }) => `${configures ? `quorate exec ${configures} -- ` : ''}${deployLine(name, options)}`,
+      );
+    return { review, commands };
+  }
   if (options.stack !== undefined) {
     const isOnScreen = processIO.interactive && options.format === 'terminal' && !options.fingerprint;
     const { plan, review } = await reviewStack(options.stack, options, processIO, isOnScreen);
     plan.dispose();
-    const approved = options.out.find(({ format }) => format === 'json');
-    const command = `quorate deploy ${options.stack}`;
-    const whole = approved === undefined ? command : `${command} --approved ${shellWord(approved.path)}`;
-    return { review, commands: isApplicable(review) ? [whole] : [] };
+    return { review, commands: isApplicable(review) ? [deployLine(options.stack, options)] : [] };
   }
   const found: NamedPlan[] = [];
   for (const file of plans) {
@@ -142,6 +163,17 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
   if (only === undefined || others.length > 0) return reviewAll(found, options);
   const review = await reviewPlanOf(only, options.environment, options);
   return { review, commands: isApplicable(review) && only.apply !== undefined ? [only.apply] : [] };
+}
+
+/** The command that deploys a stack as it was reviewed. It shows no value of a variable. */
+function deployLine(stack: string, { out, varFile = [], var: assignments = [] }: Options): string {
+  const approved = out.find(({ format }) => format === 'json');
+  return [
+    `quorate deploy ${stack}`,
+    ...(approved ? [`--approved ${shellWord(approved.path)}`] : []),
+    ...varFile.map((file) => `--var-file ${shellWord(file)}`),
+    ...assignments.map((assignment) => `--var ${assignment.split('=', 1)[0]}=VALUE`),
+  ].join(' ');
 }
 
 /** One review of several plans, with one verdict. */

@@ -1,6 +1,13 @@
 export type { ClusterAccess, ClusterPlatform, ClusterView, MachineView } from './access.js';
 export { converge } from './execute/converge.js';
-export { coreMounts, lackedBy, lostPlugins, registeredPlugins, specialPlugins } from './execute/plugins-in-use.js';
+export {
+  catalogEntryOf,
+  coreMounts,
+  lackedBy,
+  lostPlugins,
+  registeredPlugins,
+  specialPlugins,
+} from './execute/plugins-in-use.js';
 export { BEGUN_ANEW, type CeremonyTurn, ceremonyEngine, givingShares, takeTurn } from './keys/ceremony.js';
 export {
   availableShares,

@@ -1,9 +1,11 @@
 import { type ClusterSpec, destroyedUrlProblems } from '../cluster/index.js';
 import { observeForPlan, publishedUrlsToPlan } from '../operations/deploy/plan-observation.js';
-import type { planMembership } from './membership-plan.js';
+import type { quorateCluster } from '../schema/resources/index.js';
+import type { Deployment } from './deployment.js';
+import type { PlanOf } from './framework/index.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
-type Context = Parameters<typeof planMembership>[0];
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /** Warns of URLs in the engine that point to a machine which this plan destroys. */
 export async function warnOfDestroyedUrls({ prior, config, provider, warn }: Context): Promise<void> {

@@ -7,10 +7,10 @@ import { PORTS, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
-import type { PlanHandlerContext } from './framework/index.js';
+import type { PlanOf } from './framework/index.js';
 import { isKnownAs, isUnknown, isWhollyKnown } from './protocol/index.js';
 
-type Context = PlanHandlerContext<(typeof quorateCluster)['attributes'], Deployment>;
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /**
  * Refuses the plan of a first deploy that cannot succeed, before any machine is created for it. Values that are not

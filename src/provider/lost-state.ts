@@ -4,12 +4,14 @@ import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { REBUILD_STATE } from '../platforms/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
+import type { quorateCluster } from '../schema/resources/index.js';
 import { ensureIdentity } from '../state/index.js';
-import type { planMembership } from './membership-plan.js';
+import type { Deployment } from './deployment.js';
+import type { PlanOf } from './framework/index.js';
 import { isUnknown } from './protocol/index.js';
 
 type Members = Pick<ClusterSpec, 'members'>;
-type Context = Parameters<typeof planMembership>[0];
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /** Whether the operator has allowed this run to move the cluster to machines that the state knows. */
 export function mayRebuildState(environment: string): boolean {

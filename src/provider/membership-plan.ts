@@ -16,14 +16,13 @@ import { engineCapabilities, isUnknownRelease } from '../engine/index.js';
 import { readAtStart, withShortfall } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
-import type { Deployment } from './deployment.js';
-import type { PlanHandlerContext } from './framework/index.js';
+import type { PlanOf } from './framework/index.js';
 import { afterRemovals, hostsWarning, planRolling } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
 type ClusterAttributes = (typeof quorateCluster)['attributes'];
-type Context = PlanHandlerContext<ClusterAttributes, Deployment>;
+type Context = PlanOf<typeof quorateCluster>;
 type Members = StateOf<ClusterAttributes>['members'];
 
 interface Request {

@@ -5,11 +5,13 @@ import { observeForPlan } from '../operations/deploy/plan-observation.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
 import { DEPLOYING } from '../platforms/index.js';
 import type { EngineRelease } from '../schema/index.js';
+import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
-import type { planMembership } from './membership-plan.js';
+import type { Deployment } from './deployment.js';
+import type { PlanOf } from './framework/index.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 
-type Context = Parameters<typeof planMembership>[0];
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /**
  * Reports what the convergence would reject. An attribute that is unknown until apply counts as unchanged, so that it

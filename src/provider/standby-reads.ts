@@ -1,9 +1,11 @@
 import { type ClusterSpec, deployedBefore } from '../cluster/index.js';
 import { engineCapabilities } from '../engine/index.js';
-import type { planMembership } from './membership-plan.js';
+import type { quorateCluster } from '../schema/resources/index.js';
+import type { Deployment } from './deployment.js';
+import type { PlanOf } from './framework/index.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
-type Context = Parameters<typeof planMembership>[0];
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /** Warns when this change moves the reads of clients from standbys to the leader, or back. */
 export async function warnOfMovedReads(ctx: Context): Promise<void> {

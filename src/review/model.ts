@@ -313,6 +313,8 @@ export const approval = z.object({
   key: z.string().nullable(),
   /** Objects that get a masked value, with a digest of the value that only holders of the key can make. */
   masked: z.array(z.object({ what: safeText, digest: z.string().nullable() })),
+  /** Digest of the synthesized stack; only in an offline review. */
+  configuration: z.string().optional(),
 });
 export type Approval = z.infer<typeof approval>;
 
@@ -326,6 +328,8 @@ export const planOrigin = z.object({
   errored: z.boolean(),
   /** False when the state is known not to have been refreshed; null when the plan does not show it. */
   refreshed: z.boolean().nullable(),
+  /** The git revision that an offline review assumes to be deployed and healthy; absent for a real plan. */
+  base: safeText.optional(),
 });
 
 export const exitCode = z.union([z.literal(0), z.literal(2), z.literal(3), z.literal(4)]);

@@ -16,6 +16,7 @@ import { decide } from './verdict/decide.js';
 import { isRefused, judgeFailure, type PlanError } from './verdict/failed-plan.js';
 import { headlineOf } from './verdict/headline.js';
 import { judge } from './verdict/index.js';
+import type { Offline } from './verdict/offline.js';
 
 /** What a review takes into account besides the plan. */
 export interface ReviewOptions {
@@ -41,6 +42,8 @@ export interface ReviewOptions {
   readonly approvalKey?: string | undefined;
   /** Synthesized configurations (`cdk.tf.json`) before and after the change. They show what a plan does not contain. */
   readonly configurations?: { readonly before: unknown; readonly after: unknown } | undefined;
+  /** The limits of a plan between two revisions. @default it is a real plan */
+  readonly offline?: Offline | undefined;
 }
 
 /**
@@ -62,8 +65,11 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const deferred = deferredOf(plan, masker);
   const actions = actionsOf(plan, masker);
   const outputs = outputsOf(plan, masker);
-  const { configurations, refreshed } = options;
-  const verdicts = judge({ plan, items, fleets, checks, deferred, actions, configurations, refreshed }, masker);
+  const { configurations, refreshed, offline } = options;
+  const verdicts = judge(
+    { plan, items, fleets, checks, deferred, actions, configurations, refreshed, offline },
+    masker,
+  );
   const judged = plan.errored === true ? judgeFailure(verdicts, options.errors ?? [], masker) : verdicts;
   const environment = options.environment ?? onlyOne(fleets.map((fleet) => fleet.environment));
   const now = options.now ?? new Date();
@@ -89,13 +95,17 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const decision = options.strict === true && decided === 'changes' ? 'approval' : decided;
   const headline = headlineOf(decision, counted, findings, judged.quorum);
   const substance = { changes, drift: drift.relevant.map(named), outputs, deferred, actions };
-  const approval = approvalOf(plan, items, substance, options.approvalKey);
+  const approval = {
+    ...approvalOf(plan, items, substance, options.approvalKey),
+    ...(offline && { configuration: offline.digest }),
+  };
   return {
     schema: REVIEW_SCHEMA,
     environment: environment === null ? null : masker.text(environment),
     plan: {
       ...originOf(plan, masker),
       refreshed: findings.some(({ code }) => code === 'QRV-PLAN-STALE') ? false : (refreshed ?? null),
+      ...(offline && { base: masker.text(offline.base) }),
     },
     decision,
     exit_code: EXIT_CODES[decision],

@@ -9,6 +9,8 @@ export const ADMINISTRATORS = {
   resource: 'administrator',
   /** Terraform variable for the administrator whose password login runs a deploy. */
   variable: 'quorate_administrator',
+  /** A user as JSON. No known password has a bcrypt hash of zero bits, so the user is locked until one is set. */
+  lockedUser: `{"password_hash":"$2a$10$${'.'.repeat(53)}"}`,
 } as const;
 
 /** The file that lists an environment's administrators, relative to the project. */

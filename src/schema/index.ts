@@ -17,6 +17,7 @@ export { terraformToolOf } from './resources/provider.js';
 export * from './seal-plugin.js';
 export * from './seconds.js';
 export * from './site.js';
+export * from './stand-ins.js';
 export * from './status-report.js';
 export type { CommandStep } from './steps/commands.js';
 export type { AutopilotSettings, Step, StepType, WaitReason } from './steps/convergence.js';

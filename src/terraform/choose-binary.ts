@@ -34,12 +34,13 @@ async function lastTool(cwd: string, name: string) {
 /**
  * Chooses the program for this command and all that it starts. Downloads OpenTofu if it is needed.
  *
+ * @param name of the environment; null to choose without reading its store
  * @returns whether the choice has changed
  * @throws QuorateError `QRT-TERRAFORM` when it cannot be downloaded
  */
-export async function chooseTerraform(cwd: string, name: string): Promise<boolean> {
+export async function chooseTerraform(cwd: string, name: string | null): Promise<boolean> {
   const before = terraformBinary();
-  const environment = plannedEnvironment(name, process.env);
+  const environment = name && plannedEnvironment(name, process.env);
   const program = (await terraformFor(cwd, environment, process.env)) ?? (await ownOpenTofu());
   if (program !== before) process.env[VARIABLE] = program;
   return program !== before;

@@ -11,8 +11,8 @@ const configurationStack = z.looseObject({
 });
 
 /** The configuration stacks of the project's last synthesis; none if there was none. */
-export function configurationStacks(root: string) {
-  return synthesized(root)
+export function configurationStacks(root: string, output?: string) {
+  return synthesized(root, output)
     .flatMap((stack) => configurationStack.safeParse(stack).data ?? [])
     .map((configuration) => ({
       name: configuration['//'].metadata.stackName,
@@ -30,9 +30,9 @@ export function administratorsStack(root: string, environment: string): string |
   )?.name;
 }
 
-function synthesized(root: string): readonly unknown[] {
+function synthesized(root: string, output?: string): readonly unknown[] {
   try {
-    return lastConfigurations(root);
+    return lastConfigurations(root, output);
   } catch (error) {
     // Stacks may have been synthesized as HCL.
     if (error instanceof SyntaxError || hasCode(error, 'ENOENT', 'QRT-PROJECT')) return [];

@@ -13,8 +13,8 @@ export interface PrivateDir {
  * Makes a temporary directory that only this user can open. It is also removed when a signal ends this process. While others
  * listen for the signal, such as a running Terraform that has to stop in order, they decide when the process ends.
  */
-export function privateDir(name: string): PrivateDir {
-  const path = mkdtempSync(join(tmpdir(), `quorate-${name}-`));
+export function privateDir(name: string, parent = tmpdir()): PrivateDir {
+  const path = mkdtempSync(join(parent, `quorate-${name}-`));
   const erase = () => rmSync(path, { recursive: true, force: true });
   // execa and listr2 use this library too. It leaves a signal to any other listener, so a second mechanism that does
   // the same would make both ignore it.

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { mirroredScript } from '../distribution/index.js';
@@ -38,6 +38,17 @@ export class RunningProvider {
     if (of === this.#running?.of) return;
     void this.end();
     if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, dir) };
+  }
+
+  /**
+   * Starts the provider in this script, and returns the variables with which Terraform uses it.
+   *
+   * @param env further variables of the provider
+   */
+  async startScript(script: string, env: NodeJS.ProcessEnv): Promise<Readonly<Record<string, string>>> {
+    this.#running = { of: script, script, ...launch(script, dirname(script), env) };
+    if ((await this.#running.socket) === null) throw new Error(`the provider ${script} did not start`);
+    return await this.#reattach();
   }
 
   /** Variables with which Terraform uses it. Without any, Terraform starts the provider itself. */
@@ -101,10 +112,10 @@ function versionIn(dir: string): string | null {
   }
 }
 
-function launch(script: string, dir: string): Omit<Running, 'of' | 'script'> {
+function launch(script: string, dir: string, env: NodeJS.ProcessEnv = {}): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
     cwd: dir,
-    env: { ...process.env, ...passwordAccess(), [SERVES_PROCESS]: String(process.pid) },
+    env: { ...process.env, ...passwordAccess(), ...env, [SERVES_PROCESS]: String(process.pid) },
     stdio: ['pipe', 'pipe', 'ignore'],
     // Ctrl-C reaches it through Terraform.
     detached: true,

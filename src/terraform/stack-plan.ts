@@ -19,6 +19,7 @@ import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinar
 import { RunningProvider, wasInitialized } from './running-provider.js';
 import { hasStacks, type SynthesisedStack, stackDir, synthesise } from './synthesis.js';
 import { keepWhole, taintedIn, wayOut } from './tainted.js';
+import { type VariableOptions, variableArguments, variableFilesOf } from './variables.js';
 
 /** A plan that was just made from the project's stack. */
 export interface StackPlan {
@@ -45,7 +46,7 @@ export interface StackPlan {
 }
 
 /** `note` receives each phase as it begins, and what the project's program prints. */
-export interface PlanOptions {
+export interface PlanOptions extends VariableOptions {
   /** Directory that the command was called in. */
   readonly cwd: string;
   readonly note: (text: string) => void;
@@ -148,10 +149,12 @@ async function planProject(name: string, options: PlanOptions, provider: Running
 
 async function planDir(
   stack: SynthesisedStack,
-  { destroy = false, replace = [], targets = [], isWhole, note }: Partial<PlanOptions>,
+  options: Partial<PlanOptions>,
   provider: RunningProvider,
 ): Promise<Planned> {
   const { dir, configurationFile } = stack;
+  const { destroy = false, replace = [], targets = [], isWhole, note, cwd = dir } = options;
+  const variables = variableArguments(variableFilesOf(findProjectDir(cwd), options.varFile, cwd), options.var);
   provider.start(dir);
   const skipsInit = wasInitialized(dir) && !concernsInit(process.env);
   if (!skipsInit) await initialize(stack);
@@ -165,7 +168,7 @@ async function planDir(
       ...replace.map((address) => `-replace=${address}`),
       ...targets.map((address) => `-target=${address}`),
     ];
-    const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen];
+    const args = ['plan', '-input=false', '-no-color', `-out=${file}`, ...chosen, ...variables];
     let planned = await runTerraform(args, { dir, env });
     // Terraform itself notices that providers, modules or the backend have changed.
     if (skipsInit && !planned.succeeded && !planned.interrupted && ASKS_FOR_INIT.test(planned.output)) {

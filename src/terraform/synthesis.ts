@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import * as z from 'zod';
@@ -37,6 +37,8 @@ export interface SynthesisOptions {
   readonly hcl?: boolean;
   /** Directory to write into, relative to the project. @default the directory in cdktf.json */
   readonly output?: string;
+  /** Environment variables of the project's program. @default those of this process */
+  readonly env?: NodeJS.ProcessEnv;
 }
 
 const projectFile = z.object({
@@ -61,7 +63,7 @@ const manifest = z.object({
 const NODE_OPTIONS = '--max-old-space-size=4096';
 
 /** With Yarn's Plug'n'Play the options that the project's program needs and this command does without: `bin` sets it. */
-const APP_NODE_OPTIONS = 'QUORATE_APP_NODE_OPTIONS';
+export const APP_NODE_OPTIONS = 'QUORATE_APP_NODE_OPTIONS';
 
 /** Some constructs of cdktf check Terraform's version. This is their error when it does not exist. */
 const ASKS_FOR_VERSION = /Could not determine version of terraform/;
@@ -81,9 +83,11 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   const root = findProjectDir(cwd);
   const { app, context, terraformModules, ...project } = readProject(root, cwd);
   if (app === undefined) throw wrongProject(root, 'it has no "app", the command that synthesizes the stacks');
-  const output = options.output ?? project.output;
+  const { output = project.output, env = process.env } = options;
   const made = join(root, output, 'manifest.json');
   const before = changeOf(made);
+  // CDKTF creates only the last directory of the path.
+  mkdirSync(join(root, output), { recursive: true });
   const relativeModules = terraformModules.filter((one) => /^\.\.?\//.test(typeof one === 'string' ? one : one.source));
   const scratch = privateDir('synthesis');
   const releasesFile = join(scratch.path, 'releases');
@@ -96,8 +100,8 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
     extendEnv: false,
     env: {
       NODE_OPTIONS,
-      ...withoutVariables(process.env),
-      ...(process.env[APP_NODE_OPTIONS] && { NODE_OPTIONS: process.env[APP_NODE_OPTIONS] }),
+      ...withoutVariables(env),
+      ...(env[APP_NODE_OPTIONS] && { NODE_OPTIONS: env[APP_NODE_OPTIONS] }),
       [RELEASES_FILE]: releasesFile,
       CDKTF_OUTDIR: output,
       CDKTF_CONTINUE_SYNTH_ON_ERROR_ANNOTATIONS: 'true',
@@ -147,10 +151,14 @@ export async function configurationOf(cwd: string, name: string, options: Synthe
 }
 
 /** The configurations of all stacks, as {@link configurationOf} has just synthesized them. */
-export function lastConfigurations(root: string): readonly unknown[] {
-  const { output } = readProject(root, root);
+export function lastConfigurations(root: string, output = outputOf(root)): readonly unknown[] {
   const read = (file: string): unknown => JSON.parse(readFileSync(resolve(root, output, file), 'utf8'));
   return Object.values(manifest.parse(read('manifest.json')).stacks).map((stack) => read(stack.synthesizedStackPath));
+}
+
+/** The directory that a project synthesizes into, relative to it. @throws QuorateError `QRT-PROJECT` */
+export function outputOf(root: string): string {
+  return readProject(root, root).output;
 }
 
 /** The directory that Terraform runs in for a stack, whether or not it was ever synthesized. */

@@ -6,6 +6,7 @@ import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
 import { benchMainJob, type MainJobFigure } from './main-job.js';
 import { describe } from './measure.js';
+import { benchOfflineReview } from './offline-review.js';
 import { benchReview } from './review.js';
 import { benchLeaderLoss } from './rollout/leader-loss.js';
 import { benchLeadership } from './rollout/leadership.js';
@@ -38,6 +39,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   },
   aws: benchAws,
   review: benchReview,
+  'offline-review': benchOfflineReview,
 };
 
 /** `npm run bench [RUNS] [NAME…]`: medians, and ratios to something else on this machine. No timing makes it fail. */

@@ -8,6 +8,7 @@ import { HAS_RIG } from '../support/stock/rig.js';
 import { destroy, firstDeploy } from './servers/deploy.js';
 import { isolation } from './servers/isolation.js';
 import { lostServer } from './servers/losses.js';
+import { pullRequests } from './servers/pull-requests.js';
 import { reboots } from './servers/reboots.js';
 import { recovery } from './servers/recovery.js';
 import type { Scenario } from './servers/scenario.js';
@@ -33,6 +34,7 @@ describe.runIf(isPossible)('the stack of init --hosts on three servers behind a 
   if (SERVERS !== 'qemu') test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
   sharing(scenario);
   recovery(scenario);
+  pullRequests(scenario);
   upgrade(scenario);
   reboots(scenario);
   lostServer(scenario);

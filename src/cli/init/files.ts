@@ -3,7 +3,6 @@ import { CONFIGURATION } from './configuration.js';
 import type { PackageManager } from './package-manager.js';
 import { AWS, type Production } from './platform-stacks.js';
 import { indented, prodStack } from './prod-stack.js';
-import { reviewWorkflow } from './review-workflow.js';
 
 /** Properties of a project that its files depend on. */
 export interface ProjectStyle {
@@ -12,28 +11,41 @@ export interface ProjectStyle {
   readonly manager: PackageManager;
   /** Whether it has a second stack, for what is inside the lab's cluster. */
   readonly withConfiguration: boolean;
+  /** The directory `stacks`, as the project's program imports it. @default './stacks' */
+  readonly stacks?: string;
+  /** The directory that it synthesizes into. @default 'cdktf.out' */
+  readonly output?: string;
 }
 
 /** Lines for .gitignore: files that a deploy writes. `.quorate` holds keys. */
-export const IGNORED = ['node_modules/', 'cdktf.out/', '.quorate/', '*.tfstate', '*.tfstate.*'];
+export const ignoredLines = ({ output = 'cdktf.out' }: ProjectStyle) => [
+  'node_modules/',
+  `${output}/`,
+  '.quorate/',
+  '*.tfstate',
+  '*.tfstate.*',
+];
 
 /** Lines that an existing CDKTF app needs to create the stacks. */
-export const mainLines = ({ suffix }: ProjectStyle): readonly string[] => [
-  `import { LabStack } from './stacks/lab${suffix}';`,
-  `import { holders, ProdStack } from './stacks/prod${suffix}';`,
+export const mainLines = ({ suffix, stacks = './stacks' }: ProjectStyle): readonly string[] => [
+  `import { LabStack } from '${stacks}/lab${suffix}';`,
+  `import { holders, ProdStack } from '${stacks}/prod${suffix}';`,
   "new LabStack(app, 'lab');",
   "if (holders.length > 0) new ProdStack(app, 'prod');",
 ];
 
 /** The same for a project that only has the production stack. */
-export const prodLines = ({ suffix }: ProjectStyle): readonly [imported: string, created: string] => [
-  `import { ProdStack } from './stacks/prod${suffix}';`,
+export const prodLines = ({
+  suffix,
+  stacks = './stacks',
+}: ProjectStyle): readonly [imported: string, created: string] => [
+  `import { ProdStack } from '${stacks}/prod${suffix}';`,
   "new ProdStack(app, 'prod');",
 ];
 
 /** The same for the configuration stacks. */
-export const configurationLines = ({ suffix }: ProjectStyle) => ({
-  imported: `import { ConfigurationStack } from './stacks/configuration${suffix}';`,
+export const configurationLines = ({ suffix, stacks = './stacks' }: ProjectStyle) => ({
+  imported: `import { ConfigurationStack } from '${stacks}/configuration${suffix}';`,
   lab: "new ConfigurationStack(app, 'lab-config', { environment: 'lab' });",
   prodImport: "import { administratorsOf } from 'quorate';",
   prod: `new ConfigurationStack(app, 'prod-config', {
@@ -128,7 +140,7 @@ export function projectFiles(
 ): Readonly<Record<string, string>> {
   // cdktf and quorate run `app`. Node loads tsx itself, which is faster than npx.
   const cdktf = { language: 'typescript', app: 'node --import tsx main.ts', sendCrashReports: 'false' };
-  const { parts, files, reviewed } = production ?? AWS;
+  const { parts, files } = production ?? AWS;
   return {
     'cdktf.json': `${JSON.stringify(cdktf, null, 2)}\n`,
     'main.ts': production ? prodMain(style) : main(style),
@@ -137,7 +149,6 @@ export function projectFiles(
     ...files,
     'stacks/configuration.ts': CONFIGURATION,
     'tsconfig.json': TSCONFIG,
-    '.gitignore': `${IGNORED.join('\n')}\n`,
-    ...(reviewed && { '.github/workflows/quorate.yml': reviewWorkflow(style.manager) }),
+    '.gitignore': `${ignoredLines(style).join('\n')}\n`,
   };
 }

@@ -51,10 +51,17 @@ const NEWER_YARN: PackageManager = {
   install: 'corepack enable && yarn install --immutable --mode=skip-build',
 };
 
-/** The package manager whose lock file is in this directory, or in the nearest one above it: workspaces share one. */
-export function packageManagerOf(dir: string): PackageManager {
-  const found = [PNPM, YARN, NPM].find(({ lockFile }) => existsSync(join(dir, lockFile)));
-  if (found === YARN && /^__metadata:/m.test(readFileSync(join(dir, YARN.lockFile), 'utf8'))) return NEWER_YARN;
-  if (found) return found;
-  return dirname(dir) === dir ? NPM : packageManagerOf(dirname(dir));
+const lockedIn = (dir: string) => [PNPM, YARN, NPM].find(({ lockFile }) => existsSync(join(dir, lockFile)));
+
+/** This directory or the nearest one above it that has a lock file: workspaces share one. */
+export function lockDirectoryOf(dir: string): string | undefined {
+  if (lockedIn(dir)) return dir;
+  return dirname(dir) === dir ? undefined : lockDirectoryOf(dirname(dir));
+}
+
+/** The package manager of that lock file, or npm. */
+export function packageManagerOf(project: string): PackageManager {
+  const dir = lockDirectoryOf(project) ?? project;
+  const found = lockedIn(dir) ?? NPM;
+  return found === YARN && /^__metadata:/m.test(readFileSync(join(dir, YARN.lockFile), 'utf8')) ? NEWER_YARN : found;
 }

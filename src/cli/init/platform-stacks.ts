@@ -10,8 +10,6 @@ export interface Production {
   readonly files?: Readonly<Record<string, string>>;
   /** Further packages, with their versions. @default none */
   readonly packages?: Readonly<Record<string, string>>;
-  /** Whether the workflow that reviews pull requests fits it: that signs in to AWS. @default false */
-  readonly reviewed?: boolean;
 }
 
 /** A stack that the user has to complete. */
@@ -58,7 +56,6 @@ image: { debian: 13, plugins: [{ name: 'awskms', version: 'v0.1.1' }] },`,
     nodes: 5,
   },
   packages: { '@cdktf/provider-aws': '^21.0.0' },
-  reviewed: true,
   todo: FILL_IN,
   guide: 'aws.md',
 };

@@ -1,20 +1,20 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { QuorateError } from '../../schema/index.js';
-import { packageManagerOf } from '../init/package-manager.js';
-import { setUpSteps } from '../init/review-workflow.js';
+import { firstSteps, layoutOf } from '../init/review-workflow.js';
 
 /**
- * Writes the GitHub workflow that opens a pull request for every fix, and returns its path in the project.
+ * Writes the GitHub workflow that opens a pull request for every fix, and returns its path from the project.
  *
  * @param hasBase whether it also moves the base system forward, once a month
  * @throws QuorateError `QRT-PROJECT` if the file exists
  */
 export function writeUpgradeWorkflow(root: string, environment: string, hasBase: boolean): string {
-  const name = `.github/workflows/upgrade-${environment}.yml`;
+  const layout = layoutOf(root);
+  const name = join(layout.root, `.github/workflows/upgrade-${environment}.yml`);
   const file = join(root, name);
   if (existsSync(file)) throw new QuorateError('QRT-PROJECT', `${name} exists`, 'Delete it to get a new one.');
-  const manager = packageManagerOf(root);
+  const { manager } = layout;
   const monthly = hasBase ? '[ "$(date -u +%d)" != 01 ] || set -- --base\n          ' : '';
   const text = `# Opens a pull request when ${environment} can take a fix. It needs no access to the cluster.
 #
@@ -32,8 +32,7 @@ permissions:
 jobs:
   upgrade:
     runs-on: ubuntu-latest
-    steps:
-${setUpSteps(manager)}
+${firstSteps(layout)}
       - run: |
           ${monthly}${manager.quorate} upgrade ${environment} --no-review --json${hasBase ? ' "$@"' : ''} > "$RUNNER_TEMP/upgrade.json"
       - env:
@@ -43,11 +42,16 @@ ${setUpSteps(manager)}
           release=$(jq -r '[.to, .base // empty] | join("-")' "$RUNNER_TEMP/upgrade.json")
           branch="upgrade/${environment}-$release"
           gh auth setup-git
-          if git ls-remote --exit-code --heads origin "$branch"; then exit 0; fi
-          git switch --create "$branch"
-          git add --all
-          git -c user.name=upgrade -c user.email=upgrade@example.com commit --message "Upgrade ${environment} to $release"
-          git push origin "$branch"
+          # A closed pull request was declined. A fork may use the same branch name.
+          proposed=$(gh pr list --head "$branch" --state all --json isCrossRepository --jq 'map(select(.isCrossRepository | not)) | length')
+          [ "$proposed" = 0 ] || exit 0
+          # An earlier run may have pushed the branch, and failed after that.
+          if ! git ls-remote --exit-code --heads origin "$branch"; then
+            git switch --create "$branch"
+            git add --all
+            git -c user.name=upgrade -c user.email=upgrade@example.com commit --message "Upgrade ${environment} to $release"
+            git push origin "$branch"
+          fi
           gh pr create --head "$branch" --title "Upgrade ${environment} to $release" --body 'Prepared by quorate upgrade.'
 `;
   mkdirSync(dirname(file), { recursive: true });

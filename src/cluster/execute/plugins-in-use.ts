@@ -83,9 +83,14 @@ export async function specialPlugins({ mounts, auth }: Pick<EngineClient, 'mount
 
 const REGISTERED = ' (in the catalogue)';
 
+/** How the state lists a plugin that is registered in the engine. */
+export function catalogEntryOf(plugin: Parameters<typeof pluginLabel>[0]): string {
+  return `${pluginLabel(plugin)}${REGISTERED}`;
+}
+
 /** External plugins of the catalog, as `auth ldap v1.2.3 (in the catalogue)`. */
 export async function registeredPlugins({ plugins }: Pick<EngineClient, 'plugins'>): Promise<string[]> {
-  return (await plugins.external()).map((plugin) => pluginLabel(plugin) + REGISTERED).toSorted();
+  return (await plugins.external()).map(catalogEntryOf).toSorted();
 }
 
 /** Which of these plugins an engine lacks, as far as that is known without asking it. */
@@ -106,6 +111,6 @@ export function lostPlugins(
   seen: readonly string[],
 ): readonly CataloguePlugin[] {
   return present.filter(
-    (plugin) => seen.includes(pluginLabel(plugin) + REGISTERED) && !next.some((one) => isDeepStrictEqual(one, plugin)),
+    (plugin) => seen.includes(catalogEntryOf(plugin)) && !next.some((one) => isDeepStrictEqual(one, plugin)),
   );
 }

@@ -17,8 +17,6 @@ export interface AdministratorsProps {
 }
 
 const EVERYTHING = JSON.stringify(['create', 'read', 'update', 'patch', 'delete', 'list', 'sudo']);
-/** A bcrypt hash of zero bits, which no known password has: the user is locked until a password is set. */
-const LOCKED = `$2a$10$${'.'.repeat(53)}`;
 
 /**
  * Named administrators, in a stack with Terraform's provider `vault`. Their rights belong to their identity, so their
@@ -66,7 +64,7 @@ export class Administrators extends Construct {
     const user = this.resource('vault_generic_endpoint', id, {
       for_each: forEach,
       path: `auth/${mount}/users/\${vault_identity_entity_alias.${id}[each.key].name}`,
-      data_json: JSON.stringify({ password_hash: LOCKED }),
+      data_json: ADMINISTRATORS.lockedUser,
       ignore_absent_fields: true,
     });
     // Any update would lock the user again.

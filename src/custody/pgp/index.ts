@@ -1,2 +1,2 @@
-export { holdersIn, type KeyFile } from './holders.js';
+export { holdersIn, type KeyFile, nameOfKey } from './holders.js';
 export { keyFilesIn } from './key-files.js';

@@ -16,10 +16,14 @@ export async function assertSameName({ store, name: environment }: Environment, 
   const known = (await readPlanningAccess(store))?.keys.custody.state;
   const state = known ?? (await new SealedStore(store, spec.name).read())?.state;
   if (state === undefined || state === 'none' || state === 'archived') return;
-  throw new QuorateError(
+  throw renamedCluster(environment, spec.name, name);
+}
+
+export function renamedCluster(environment: string, deployed: string, name: string): QuorateError {
+  return new QuorateError(
     'QRT-RENAMED',
-    `the cluster of ${environment} is called "${spec.name}", and the stack calls it "${name}"`,
-    `Its keys and certificates contain its name: give the construct the id "${spec.name}" again. Another cluster belongs in another stack.`,
+    `the cluster of ${environment} is called "${deployed}", and the stack calls it "${name}"`,
+    `Its keys and certificates contain its name: give the construct the id "${deployed}" again. Another cluster belongs in another stack.`,
   );
 }
 
@@ -33,18 +37,26 @@ export async function assertSameName({ store, name: environment }: Environment, 
 export async function assertSamePlatform(environment: Environment, wanted: Located | null): Promise<void> {
   const { name, store } = environment;
   const present: Located = (await readPlatform(store, PLATFORMS)).site;
-  const isSame = wanted
-    ? present.type === wanted.type &&
-      Boolean(present.services) === Boolean(wanted.services) &&
-      (wanted.region === undefined || present.region === wanted.region)
-    : !(await isRemote(environment));
+  const isSame = wanted ? isSameSite(present, wanted) : !(await isRemote(environment));
   if (isSame) return;
   // A region that was mistyped in the first deploy cannot be asked for machines.
   const machines = async () => await (await environment.platformClient()).machines().catch(() => []);
   if (!(await readSpec(store)) && (await machines()).length === 0) return;
-  throw new QuorateError(
+  throw siteChanged(name, present, wanted ?? { type: 'local' });
+}
+
+export function isSameSite(present: Located, wanted: Located): boolean {
+  return (
+    present.type === wanted.type &&
+    Boolean(present.services) === Boolean(wanted.services) &&
+    (wanted.region === undefined || present.region === wanted.region)
+  );
+}
+
+export function siteChanged(name: string, present: Located, wanted: Located): QuorateError {
+  return new QuorateError(
     'QRT-SITE-CHANGED',
-    `${name} runs on the platform ${describe(present)}, and its stack specifies ${describe(wanted ?? { type: 'local' })}`,
+    `${name} runs on the platform ${describe(present)}, and its stack specifies ${describe(wanted)}`,
     'Nothing was changed. Change the stack back. To move a cluster, deploy another environment there and restore a snapshot into it.',
   );
 }
@@ -59,7 +71,7 @@ export async function useLocalHost(environment: Environment): Promise<void> {
   await environment.moveSite(null);
 }
 
-interface Located extends Site {
+export interface Located extends Site {
   readonly region?: string;
   /** On hosts: whether nodes use the servers' own addresses. The two kinds of nodes cannot reach each other. */
   readonly services?: boolean | undefined;

@@ -49,6 +49,12 @@ export interface PlanHandlerContext<A extends Attributes, TContext> extends Hand
   error(summary: string, detail: string, at?: AttributeAt<A>): void;
 }
 
+/** The same for a resource's declaration. By default it has no provider, for checks that read only state and configuration. */
+export type PlanOf<D extends { readonly attributes: Attributes }, TContext = unknown> = PlanHandlerContext<
+  D['attributes'],
+  TContext
+>;
+
 /**
  * Creates, reads, updates and deletes objects of one resource type. A thrown error becomes a diagnostic; the framework,
  * not the handler, decides which state Terraform keeps after it.

@@ -1,4 +1,4 @@
 export { defineProvider } from './define-provider.js';
 export { resourceDefiner } from './define-resource.js';
 export { type Guard, type Guarded, guardedBy } from './guard-resource.js';
-export type { HandlerContext, PlanHandlerContext } from './handlers.js';
+export type { HandlerContext, Handlers, PlanOf, Resource } from './handlers.js';

@@ -35,6 +35,7 @@ const schemaMessage = message(
       required: ['bool', 4],
       optional: ['bool', 5],
       computed: ['bool', 6],
+      sensitive: ['bool', 7],
       nested_type: ['Object', 10],
     }),
     Object: message(

@@ -26,6 +26,18 @@ export function decodeDynamicValue(value: DynamicValue | null | undefined, type:
   return null;
 }
 
+/** An object whose attributes take any type. Each is null, unknown, or a pair of its type's JSON and its value. */
+export type UntypedObject = Readonly<Record<string, Unknown | null | readonly [type: Uint8Array, value: unknown]>>;
+
+export function encodeUntyped(object: UntypedObject | null): DynamicValue {
+  return { msgpack: encode(object, { extensionCodec, sortKeys: true, useBigInt64: true }) };
+}
+
+export function decodeUntyped(value: DynamicValue | null | undefined): UntypedObject | null {
+  if (!value?.msgpack?.length) return null;
+  return decode(value.msgpack, { extensionCodec, useBigInt64: true }) as UntypedObject | null;
+}
+
 /** Reads an object from stored state (JSON, maybe of an older version): new attributes are null, old ones dropped. */
 export function decodeStoredState(json: Uint8Array, type: CtyType): CtyValue {
   return conform(parseJson(json), type, 'drop', 'state');

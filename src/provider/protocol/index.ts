@@ -1,6 +1,13 @@
 export type { CtyObject, CtyType, CtyValue } from './cty.js';
 export { isKnownAs, isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
-export { decodeDynamicValue, decodeStoredState, encodeDynamicValue } from './dynamic-value.js';
+export {
+  decodeDynamicValue,
+  decodeStoredState,
+  decodeUntyped,
+  encodeDynamicValue,
+  encodeUntyped,
+  type UntypedObject,
+} from './dynamic-value.js';
 export { Interrupted } from './interruption.js';
 export type {
   CallContext,

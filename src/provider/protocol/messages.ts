@@ -13,6 +13,7 @@ export interface WireAttribute {
   readonly required?: boolean;
   readonly optional?: boolean;
   readonly computed?: boolean;
+  readonly sensitive?: boolean;
 }
 
 export interface WireSchema {

@@ -30,7 +30,7 @@ import { warnOfDestroyedUrls } from '../destroyed-urls.js';
 import { planUpload } from '../early-upload.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
-import type { HandlerContext } from '../framework/index.js';
+import type { HandlerContext, PlanOf } from '../framework/index.js';
 import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
 import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
@@ -53,20 +53,8 @@ export const cluster = defineResource(quorateCluster).handledBy({
       await assertSameName(ctx.provider.environment(environment), name);
     }
     await checkStateIsCurrent(ctx);
-    if (ctx.prior === null) {
-      ctx.set('plugins', []);
-      ctx.set('executable_audit', []);
-      ctx.set('auth_contents', null);
-      ctx.set('second_leads', null);
-    }
-    planStrandedSnapshots(ctx);
-    if (refuseOptions(ctx)) return;
-    refuseOtherTransit(ctx);
-    if (ctx.prior?.hosts === null) assertSameZoneOrder(ctx.prior.members, ctx.config.members);
     const returnTo = await returnOf(ctx);
-    refuseLackingPlugins(ctx, returnTo?.done === false);
-    checkStrictness(ctx);
-    refuseSettings(ctx);
+    if (!planEdits(ctx, returnTo?.done === false)) return;
     if (needsDeploy(ctx) && (await refuseEarly(ctx))) return;
     const holders = holdersOf(ctx.config.custody);
     const voters =
@@ -202,9 +190,32 @@ function noPlanningLogin(environment: string): [summary: string, detail: string]
   ];
 }
 
-type Context = Parameters<typeof planMembership>[0];
+type Context = PlanOf<typeof quorateCluster, Deployment>;
 
-function planStrandedSnapshots({ prior, set, warn }: Context): void {
+/**
+ * Refuses the edits that state and configuration rule out.
+ *
+ * @param returns whether the deploy goes back to a snapshot
+ * @returns whether the membership can be planned
+ */
+export function planEdits(ctx: PlanOf<typeof quorateCluster>, returns: boolean): boolean {
+  if (ctx.prior === null) {
+    ctx.set('plugins', []);
+    ctx.set('executable_audit', []);
+    ctx.set('auth_contents', null);
+    ctx.set('second_leads', null);
+  }
+  planStrandedSnapshots(ctx);
+  if (refuseOptions(ctx)) return false;
+  refuseOtherTransit(ctx);
+  if (ctx.prior?.hosts === null) assertSameZoneOrder(ctx.prior.members, ctx.config.members);
+  refuseLackingPlugins(ctx, returns);
+  checkStrictness(ctx);
+  refuseSettings(ctx);
+  return true;
+}
+
+function planStrandedSnapshots({ prior, set, warn }: PlanOf<typeof quorateCluster>): void {
   set('stranded_snapshots', null);
   if (!prior?.stranded_snapshots) return;
   warn(
@@ -226,7 +237,7 @@ async function warnOfNamespaces({ prior, provider, warn }: Context): Promise<voi
 }
 
 /** The people who are to hold shares, as text for a plan; null when no person does, or when it is not known yet. */
-function holdersOf(custody: Context['config']['custody']): string | null {
+export function holdersOf(custody: Context['config']['custody']): string | null {
   return isKnownAs<ClusterSpec['custody']>(custody) && custody.type === 'pgp' ? describeHolders(custody) : null;
 }
 

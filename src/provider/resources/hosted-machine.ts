@@ -13,7 +13,8 @@ import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/inde
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
-import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
+import type { PlanOf } from '../framework/index.js';
+import { isKnownAs } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { assertMayStop } from '../stop-guard.js';
 import { declarationOf, replacedTooEarly, unsavedMachine } from '../unsaved-machine.js';
@@ -21,6 +22,7 @@ import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 type Position = Pick<Config, 'environment' | 'host' | 'slot' | 'node_addresses'>;
+type Server = Pick<Config, 'host' | 'login' | 'node_addresses'>;
 type Served = Pick<Config, 'environment' | 'host' | 'login' | 'node_addresses' | 'listener' | 'client_tls'>;
 
 const seed = z.looseObject({
@@ -31,7 +33,8 @@ const seed = z.looseObject({
 
 /** A machine in a server that exists. One that is off is started; one whose host does not answer is kept (law 9). */
 export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
-  plan: async ({ prior, provider, config, signal, set, keep, replace, warn }) => {
+  plan: async (ctx) => {
+    const { prior, provider, config, signal, set, keep, replace, warn } = ctx;
     noteEndpoint(provider, config.environment, config.seed);
     const { host, login, node_addresses, listener, client_tls } = config;
     const served = { environment: config.environment, host, login, node_addresses, listener, client_tls };
@@ -56,14 +59,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       if (isKnownAs<Config>(config) && !provider.run.hasApplied) provider.run.hostedMachines.push(config);
       return set('status', 'running');
     }
-    const addresses = config.node_addresses;
-    if (isWhollyKnown(addresses) && Array.isArray(addresses) && !addresses.includes(prior.address)) {
-      replace('node_addresses');
-    }
-    const server = { host: config.host, login: config.login, node_addresses: addresses };
-    if (!isKnownAs<Pick<Config, 'host' | 'login' | 'node_addresses'>>(server) || !isSameServer(prior, server)) {
-      if (config.host !== prior.host) replace('host');
-    } else if (prior.status !== 'stopped' && (server.host !== prior.host || config.zone !== prior.zone)) {
+    const server = planServerChange(ctx);
+    if (server && prior.status !== 'stopped' && (server.host !== prior.host || config.zone !== prior.zone)) {
       const hosting = await hostingOf(provider.environment(prior.environment));
       // If a plan cannot log in, the update checks that.
       await assertRenamed(hosting, prior, { ...server.login, address: server.host }, signal).catch((error: unknown) => {
@@ -178,6 +175,17 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     );
   },
 });
+
+/** Replaces a machine whose address or server has left the stack. Returns its server if that stays, under any name. */
+export function planServerChange({ prior, config, replace }: PlanOf<typeof quorateHostedMachine>): Server | undefined {
+  if (prior === null) return undefined;
+  const { host, login, node_addresses: addresses } = config;
+  if (isKnownAs<string[]>(addresses) && !addresses.includes(prior.address)) replace('node_addresses');
+  const server = { host, login, node_addresses: addresses };
+  if (isKnownAs<Server>(server) && isSameServer(prior, server)) return server;
+  if (host !== prior.host) replace('host');
+  return undefined;
+}
 
 function addressesOf({ node_addresses: nodes, seed: json }: Config) {
   return { nodes, virtual: seed.parse(JSON.parse(json)).virtual_ip?.address };

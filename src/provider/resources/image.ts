@@ -6,7 +6,7 @@ import { type DeclaredImage, imagesOf } from '../../platforms/index.js';
 import { imageDigestOf, QuorateError } from '../../schema/index.js';
 import { OWN_INPUTS, quorateImage } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
-import type { HandlerContext } from '../framework/index.js';
+import type { HandlerContext, PlanOf } from '../framework/index.js';
 
 const { form, engine, architecture, base, base_image_id, packages, provision, plugins, debian, updated } =
   quorateImage.attributes;
@@ -26,7 +26,8 @@ const declared = z.object({
 
 /** Bakes an image unless an intact one exists. Deleting it leaves the image to `quorate image prune`. */
 export const image = defineResource(quorateImage).handledBy({
-  plan: async ({ prior, provider, config, set, unknown, warn }) => {
+  plan: async (ctx) => {
+    const { provider, config, warn } = ctx;
     const { environment, form } = config;
     const images = typeof form === 'string' ? await imagesOf(form) : undefined;
     // Only a warning: Terraform plans a destroy like a deploy first, so an error here would refuse that as well.
@@ -35,13 +36,7 @@ export const image = defineResource(quorateImage).handledBy({
         if (!(error instanceof QuorateError)) throw error;
         warn(`${error.code}: ${error.message}`, error.fix);
       });
-    const digest = config.digest === OWN_INPUTS ? await digestHere(provider, config) : config.digest;
-    if (digest === null) unknown('digest', 'id');
-    else if (config.digest === OWN_INPUTS) set('digest', digest);
-    const there = prior !== null && prior.digest === digest && prior.id === prior.digest;
-    if (!there && digest !== null) set('id', digest);
-    if (!images?.assignsIds) set('ami', null);
-    else if (!there) unknown('ami');
+    await planImage(ctx);
   },
   create: async (ctx) => await bake(ctx, ctx.config),
   update: async (ctx) => await bake(ctx, ctx.config),
@@ -54,9 +49,24 @@ export const image = defineResource(quorateImage).handledBy({
   delete: async () => undefined,
 });
 
+type Directories = Pick<Deployment, 'assets' | 'projectDir'>;
+
+/** Plans the image's digest and IDs. */
+export async function planImage(ctx: PlanOf<typeof quorateImage, Directories>): Promise<void> {
+  const { prior, provider, config, set, unknown } = ctx;
+  const images = typeof config.form === 'string' ? await imagesOf(config.form) : undefined;
+  const digest = config.digest === OWN_INPUTS ? await digestHere(provider, config) : config.digest;
+  if (digest === null) unknown('digest', 'id');
+  else if (config.digest === OWN_INPUTS) set('digest', digest);
+  const there = prior !== null && prior.digest === digest && prior.id === prior.digest;
+  if (!there && digest !== null) set('id', digest);
+  if (!images?.assignsIds) set('ami', null);
+  else if (!there) unknown('ami');
+}
+
 /** The digest of the declared inputs and of this provider's own; null while not all of them are known. */
 async function digestHere(
-  { assets, projectDir }: Deployment,
+  { assets, projectDir }: Directories,
   planned: Readonly<Record<string, unknown>>,
 ): Promise<string | null> {
   const known = declared.safeParse(planned);

@@ -1,32 +1,23 @@
 import { assertNoMachinesAt } from '../../operations/deploy/existing-cluster.js';
 import { operatorKeyToPlan } from '../../operations/deploy/plan-observation.js';
 import { checkStoreIsDurable } from '../../operations/deploy/store-check.js';
-import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
+import { assertSamePlatform, type Located } from '../../operations/deploy/unchangeable.js';
 import { quorateOperator } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import type { PlanOf } from '../framework/index.js';
 
 /** In another account the machines that exist would not be found, and so seem to be gone (law 9). */
 const ACCOUNT = ['subscription', 'resource_group', 'project'] as const;
 
 /** The operator's key, created once. The private half stays in the credential store. */
 export const operator = defineResource(quorateOperator).handledBy({
-  plan: async ({ prior, config, provider, warn, error }) => {
+  plan: async (ctx) => {
+    const { prior, config, provider, warn } = ctx;
     if (typeof config.environment !== 'string' || config.site === null) return;
-    const next: Readonly<Record<string, unknown>> = { ...config.site };
-    const moved = ACCOUNT.find(
-      (name) => prior?.site?.[name] && typeof next[name] === 'string' && next[name] !== prior.site[name],
-    );
-    if (moved) {
-      error(
-        `QRT-SITE-CHANGED: ${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack specifies ${next[moved]}`,
-        'Change it back. To move a cluster, deploy another environment there and restore a snapshot into it.',
-      );
-    }
     provider.elsewhere.add(config.environment);
     const environment = provider.environment(config.environment);
-    const { type, region, services } = next;
-    if (typeof type === 'string') {
-      const site = { type, ...(typeof region === 'string' && { region }), ...(services === true && { services }) };
+    const site = plannedSite(ctx);
+    if (site) {
       await assertSamePlatform(environment, site);
       if (prior === null) await assertNoMachinesAt(environment, site);
     }
@@ -48,3 +39,20 @@ export const operator = defineResource(quorateOperator).handledBy({
   // The key stays in the credential store, where another stack of this environment will find it.
   delete: async () => undefined,
 });
+
+/** Where the stack has its machines; undefined if that is not known yet. Refuses a move to another account. */
+export function plannedSite({ prior, config, error }: PlanOf<typeof quorateOperator>): Located | undefined {
+  const next: Readonly<Record<string, unknown>> = { ...config.site };
+  const moved = ACCOUNT.find(
+    (name) => prior?.site?.[name] && typeof next[name] === 'string' && next[name] !== prior.site[name],
+  );
+  if (moved) {
+    error(
+      `QRT-SITE-CHANGED: ${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack specifies ${next[moved]}`,
+      'Change it back. To move a cluster, deploy another environment there and restore a snapshot into it.',
+    );
+  }
+  const { type, region, services } = next;
+  if (typeof type !== 'string') return undefined;
+  return { type, ...(typeof region === 'string' && { region }), ...(services === true && { services }) };
+}

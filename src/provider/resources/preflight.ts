@@ -5,6 +5,7 @@ import { type Account, accountOf, type PreflightRequest } from '../../platforms/
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quoratePreflight, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import type { PlanOf } from '../framework/index.js';
 import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
 import { assertSameOrder } from '../zone-order.js';
 
@@ -30,25 +31,20 @@ export const preflight = preflightBy(async (request) => (await accountOf([], req
 /** @param examine replaced in tests only, like `plansOnly` */
 export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPlan) {
   return defineResource(quoratePreflight).handledBy({
-    plan: async ({ prior, config, provider, set, unknown, error, warn }) => {
-      // Subnets that the stack itself creates are unknown before that.
-      const { subnet_ids, ...rest } = config;
-      if (isKnownAs<Config['disk']>(rest.disk)) set('disk_size', diskOf(rest.disk, prior)?.size ?? null);
-      if (!isKnownAs<Omit<Config, 'subnet_ids'>>(rest)) return;
-      set('id', rest.environment);
-      if (prior === null) set('refused', []);
-      const request = { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
-      if (prior !== null) await checkDeployed(provider.environment(rest.environment), prior, request, warn);
+    plan: async (ctx) => {
+      const { prior, provider, unknown, error, warn } = ctx;
+      const request = planPreflight(ctx);
+      if (request === undefined) return;
+      if (prior !== null) await checkDeployed(provider.environment(request.environment), prior, request, warn);
       const found = await examine(request);
       // Whoever only reviews may not start machines. That says nothing about who will deploy.
       const isReview =
-        found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(rest.environment)));
+        found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(request.environment)));
       const findings = isReview ? found.filter(({ code }) => code !== FORBIDDEN) : found;
       for (const { severity, code, message, fix } of findings) {
         (severity === 'error' && (prior === null || code === KEY_DELETION) ? error : warn)(`${code}: ${message}`, fix);
       }
-      const isUpdate = prior !== null && !isDeepStrictEqual(config, configIn(prior));
-      if (isUpdate || (prior !== null && findings.some(({ severity }) => severity === 'error'))) unknown('refused');
+      if (prior !== null && findings.some(({ severity }) => severity === 'error')) unknown('refused');
     },
     create: async ({ config }) => ({ id: config.environment, refused: [], disk_size: config.disk?.size ?? null }),
     update: async ({ config, prior }) => {
@@ -61,6 +57,18 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
     read: async () => ({}),
     delete: async () => undefined,
   });
+}
+
+/** Plans the computed attributes, and returns what to check; undefined while that is not known. */
+export function planPreflight({ prior, config, set, unknown }: PlanOf<typeof quoratePreflight>) {
+  // Subnets that the stack itself creates are unknown before that.
+  const { subnet_ids, ...rest } = config;
+  if (isKnownAs<Config['disk']>(rest.disk)) set('disk_size', diskOf(rest.disk, prior)?.size ?? null);
+  if (!isKnownAs<Omit<Config, 'subnet_ids'>>(rest)) return undefined;
+  set('id', rest.environment);
+  if (prior === null) set('refused', []);
+  else if (!isDeepStrictEqual(config, configIn(prior))) unknown('refused');
+  return { ...rest, disk: diskOf(rest.disk, prior), subnet_ids: isIds(subnet_ids) ? subnet_ids : null };
 }
 
 type State = StateOf<(typeof quoratePreflight)['attributes']>;
@@ -118,7 +126,11 @@ async function assertKeyKept(
   if (!key || names === null || names['key'] === key) return;
   const { dissolved, lastServers } = await new OpStateStore(store).read();
   if (dissolved || (spec.standby_of !== null && lastServers.length === 0)) return;
-  throw new QuorateError(
+  throw keyInUse(name, key);
+}
+
+export function keyInUse(name: string, key: string): QuorateError {
+  return new QuorateError(
     'QRT-SEAL-IN-USE',
     `this plan would destroy the key ${key}, which unseals ${name} and decrypts its snapshots`,
     'Undo the change of `seal` or `uniqueName`. The platform keeps its own key only while the stack has no `seal`, even one that specifies this key. To give up the cluster and its key, destroy the environment first.',

@@ -3,6 +3,7 @@ import type { Environment } from '../../environment/index.js';
 import { isSecondary, NON_VOTER_SLOTS } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import type { PlanOf } from '../framework/index.js';
 import { isKnownAs } from '../protocol/index.js';
 
 const VOTER_SLOTS = [...'abcdefg'];
@@ -23,22 +24,28 @@ type State = StateOf<(typeof quorateSlots)['attributes']>;
 
 /** Exists in Terraform's state only. The plan assigns the slots, because they are the keys of the machines. */
 export const slots = defineResource(quorateSlots).handledBy({
-  plan: async ({ prior, config: { environment, hosts }, provider, set, error }) => {
-    if (typeof environment !== 'string' || !isKnownAs<readonly ListedHost[]>(hosts)) {
-      return error(
-        'the environment and the hosts have to be known when Terraform plans',
-        'Write them into the configuration, or create the resources that they come from in an earlier apply.',
-      );
-    }
-    if (prior === null) set('id', environment);
-    else if (isDeepStrictEqual(byAddress(prior.hosts), byAddress(hosts))) return set('hosts', prior.hosts);
-    set('by_address', assignSlots(hosts, recordedIn(prior), await runningIn(provider.environment(environment))));
-  },
+  plan: (ctx) => planSlots(ctx, (name) => runningIn(ctx.provider.environment(name))),
   create: async () => ({}),
   update: async () => ({}),
   read: async () => ({}),
   delete: async () => undefined,
 });
+
+/** @param machinesOf returns the machines that an environment's store has */
+export async function planSlots(
+  { prior, config: { environment, hosts }, set, error }: PlanOf<typeof quorateSlots>,
+  machinesOf: (environment: string) => Promise<readonly SlotHolder[]>,
+): Promise<void> {
+  if (typeof environment !== 'string' || !isKnownAs<readonly ListedHost[]>(hosts)) {
+    return error(
+      'the environment and the hosts have to be known when Terraform plans',
+      'Write them into the configuration, or create the resources that they come from in an earlier apply.',
+    );
+  }
+  if (prior === null) set('id', environment);
+  else if (isDeepStrictEqual(byAddress(prior.hosts), byAddress(hosts))) return set('hosts', prior.hosts);
+  set('by_address', assignSlots(hosts, recordedIn(prior), await machinesOf(environment)));
+}
 
 function byAddress(hosts: readonly ListedHost[]): Record<string, ListedHost> {
   return Object.fromEntries(hosts.map((host) => [host.address, host]));

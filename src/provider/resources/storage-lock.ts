@@ -1,21 +1,25 @@
 import { accountOf } from '../../platforms/index.js';
 import { type ConfigOf, quorateStorageLock } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import type { PlanOf } from '../framework/index.js';
 
 /** Locks a container's retention policy, or extends it. Deleting this resource leaves the policy. */
 export const storageLock = defineResource(quorateStorageLock).handledBy({
-  plan: ({ prior, config: { container, days }, error }) => {
-    if (prior === null || container !== prior.container || typeof days !== 'number' || days >= prior.days) return;
-    error(
-      `QRT-STORAGE-LOCK: snapshots are locked for ${prior.days} days, which cannot be lowered to ${days}`,
-      `Set snapshotLockDays to ${prior.days} or more.`,
-    );
-  },
+  plan: refuseShorterLock,
   create: ({ config }) => lock(config),
   update: ({ config }) => lock(config),
   read: async () => ({}),
   delete: async () => undefined,
 });
+
+export function refuseShorterLock({ prior, config, error }: PlanOf<typeof quorateStorageLock>): void {
+  const { container, days } = config;
+  if (prior === null || container !== prior.container || typeof days !== 'number' || days >= prior.days) return;
+  error(
+    `QRT-STORAGE-LOCK: snapshots are locked for ${prior.days} days, which cannot be lowered to ${days}`,
+    `Set snapshotLockDays to ${prior.days} or more.`,
+  );
+}
 
 async function lock({ site, container, days }: ConfigOf<(typeof quorateStorageLock)['attributes']>) {
   const { lockStorage } = await accountOf([], site);

@@ -1,15 +1,18 @@
 import type { Masker } from '../mask/masker.js';
 import type { Change } from '../model.js';
 import { isRefreshOnly, type PlanDocument, type ResourceChange } from '../plan/format.js';
-import { isRecord } from '../value/json.js';
+import { equal } from '../value/equal.js';
+import { field, isRecord, isUnset } from '../value/json.js';
 import { overlaps } from '../value/path.js';
 import { type Reviewed, reviewedChange } from './resource-change.js';
 
 /** What changed outside of Terraform, split by whether anything in the plan depends on it. */
 export function driftOf(plan: PlanDocument, masker: Masker): { relevant: Reviewed[]; irrelevant: number } {
-  const drifted = (plan.resource_drift ?? []).map((raw) => reviewedChange(withoutCounts(raw), masker));
   // In a plan made with -refresh-only, everything that the apply would do is listed as drift, moves included.
   const whole = isRefreshOnly(plan);
+  const drifted = (plan.resource_drift ?? [])
+    .map(withoutCounts)
+    .map((raw) => reviewedChange(whole ? raw : withoutEmptyValues(raw), masker));
   const noted = drifted.filter((item) => item.change.kind !== 'no-op' && (whole || isNoted(item)));
   const relevant = noted.filter((item) => whole || isRelevant(item, plan));
   relevant.sort((a, b) => byRank(a.change, b.change));
@@ -23,6 +26,24 @@ function withoutCounts(raw: ResourceChange): ResourceChange {
     isRecord(values) && values['auth_contents'] ? { ...values, auth_contents: null } : values,
   );
   return { ...raw, change: { ...raw.change, before, after } };
+}
+
+/** At the first refresh, many providers store an empty list, map or text for what was not set. */
+function withoutEmptyValues(raw: ResourceChange): ResourceChange {
+  const { before, actions } = raw.change;
+  const after = keepingUnset(before, raw.change.after);
+  if (actions.join() !== 'update' || equal(after, raw.change.after)) return raw;
+  return { ...raw, change: { ...raw.change, after, actions: equal(before, after) ? ['no-op'] : actions } };
+}
+
+function keepingUnset(before: unknown, after: unknown): unknown {
+  if (before === null && isUnset(after)) return null;
+  if (Array.isArray(after) && Array.isArray(before))
+    return after.map((item, index) => keepingUnset(before[index], item));
+  if (!isRecord(after)) return after;
+  return Object.fromEntries(
+    Object.entries(after).map(([name, value]) => [name, keepingUnset(field(before, name), value)]),
+  );
 }
 
 /** Nobody changed anything when an object only moved, or when a cluster only forgot the steps that its last deploy took. */

@@ -47,6 +47,7 @@ export function canonicalChanges(review: PlanEffects): CanonicalChange[] {
 export function fingerprintOf(changes: readonly CanonicalChange[], approval: Approval | null): string {
   const hash = createHash('sha256');
   for (const { key, body } of changes) hash.update(`${key}\n${body()}\n`);
+  hash.update(approval?.configuration ?? '');
   const open = `${FINGERPRINT}${hash.digest('hex')}`;
   if (approval === null || approval.key === null || approval.masked.length === 0) return open;
   const masked = hexSha256(JSON.stringify(approval.masked));

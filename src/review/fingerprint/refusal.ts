@@ -2,30 +2,51 @@ import { listed } from '../mask/safe-text.js';
 import type { Approval, Finding, Review } from '../model.js';
 import { withSubject } from '../verdict/headline.js';
 import { canonicalChanges, FINGERPRINT, fingerprintOf, type PlanEffects } from './canonical.js';
+import { excessOver, nameOf } from './offline.js';
 
 /**
  * Why an approval does not allow this plan to be applied, as lines for people; null when it does.
  *
  * It is not enough that the plan does the same as the approved one: it must have no new findings either.
+ *
+ * @param configuration digest of the planned stack, which an offline review needs
  */
-export function refusalOf(approved: Review, planned: Review): string[] | null {
+export function refusalOf(approved: Review, planned: Review, configuration?: string): string[] | null {
   if (planned.plan.errored) return ['planning failed; a plan that is incomplete is never applied'];
   if (planned.decision === 'blocked') return [`the plan is blocked: ${planned.headline}`];
   const outdated = whyAgain(approved, planned);
   if (outdated !== null) return [outdated, 'review the plan again, and have that review approved'];
-  if (!isApproved(approved, planned)) {
-    const lines = sections(comparePlans(approved, planned)).flatMap(([title, keys]) => [
-      `  ${title}:`,
-      ...keys.map((key) => `    ${key}`),
-    ]);
-    return ['the plan is not the one that was approved', ...lines];
-  }
+  const difference = approved.approval?.configuration
+    ? offlineDifference(approved, planned, configuration)
+    : exactDifference(approved, planned);
+  if (difference !== null) return difference;
   const worse = newFindings(approved, planned);
   if (worse.length === 0) return null;
   return [
     'the plan does what was approved, but it was not known then that',
     ...worse.map((finding) => `    ${finding.code} ${withSubject(finding)}`),
   ];
+}
+
+function exactDifference(approved: Review, planned: Review): string[] | null {
+  if (isApproved(approved, planned)) return null;
+  const lines = sections(comparePlans(approved, planned)).flatMap(([title, keys]) => [
+    `  ${title}:`,
+    ...keys.map((key) => `    ${key}`),
+  ]);
+  return ['the plan is not the one that was approved', ...lines];
+}
+
+function offlineDifference(approved: Review, planned: Review, configuration: string | undefined): string[] | null {
+  if (fingerprintOf(canonicalChanges(approved), approved.approval) !== approved.fingerprint)
+    return ['the fingerprint of the approved file does not belong to its changes'];
+  if (approved.decision === 'blocked' || approved.plan.errored)
+    return [`the review approves nothing: ${approved.headline}`];
+  const excess = excessOver(approved, planned).map((line) => `    ${line}`);
+  if (approved.approval?.configuration !== configuration) return ['the stack has changed since its review', ...excess];
+  if (excess.length === 0) return null;
+  const assumption = `the review assumed that ${approved.plan.base} is deployed and healthy`;
+  return [`${assumption}, but the plan does more, because of drift, other variables or undeployed commits:`, ...excess];
 }
 
 /** Why an approval cannot be compared with this plan at all; null when it can. */
@@ -38,7 +59,8 @@ function whyAgain(approved: Review, planned: Review): string | null {
   if (before.rules !== now.rules) {
     return `the approval was given under version ${before.rules} of the rules, and this is version ${now.rules}`;
   }
-  if (now.masked.length === 0) return null;
+  // The digest of an offline review's configuration covers its masked values.
+  if (now.masked.length === 0 || before.configuration !== undefined) return null;
   const things = listed(now.masked.map(({ what }) => what));
   if (now.key === null)
     return `without the approval key nobody can tell whether masked values are the approved ones: ${things}`;
@@ -60,7 +82,8 @@ function sections({ added, missing, changed, masked }: PlanDifference): [string,
 
 /** Findings that nobody has decided on: open, more than a note, and not in the approved review in any state. */
 function newFindings(approved: Review, planned: Review): Finding[] {
-  const key = ({ code, address }: Finding) => JSON.stringify([code, address]);
+  const isOffline = approved.plan.base !== undefined;
+  const key = (finding: Finding) => JSON.stringify([finding.code, isOffline ? nameOf(finding) : finding.address]);
   const known = new Set(approved.findings.map(key));
   return planned.findings.filter(
     (finding) => finding.severity !== 'note' && finding.acknowledged === null && !known.has(key(finding)),

@@ -1,3 +1,4 @@
+import { hexSha256 } from '../../lib/index.js';
 import { MASKED } from '../../schema/index.js';
 import { isReference, namesReference, namesSecret } from './sensitive-attributes.js';
 
@@ -120,6 +121,18 @@ export function maskAssignments(text: string, { encoded = true } = {}): string {
   if (!encoded) return masked;
   return masked.replace(ENCODED, (found, at: number, whole: string) =>
     isReadable(found, at, whole) ? found : `(encoded, ${found.length} characters)`,
+  );
+}
+
+const PUBLIC_PEM =
+  /(-----BEGIN (?:(?:RSA |EC )?PUBLIC KEY|CERTIFICATE)-----\r?\n)([A-Za-z0-9+/=\r\n]{56,})(?=-----END )/g;
+
+/** Shows a public key or a certificate by the beginning of its SHA-256 fingerprint. Masked as base64, all would look alike. */
+export function withKeyDigests(text: string): string {
+  return text.replace(
+    PUBLIC_PEM,
+    (_, opening: string, body: string) =>
+      `${opening}(SHA-256 ${hexSha256(Buffer.from(body, 'base64')).slice(0, 32)}…)\n`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { MASKED, maskShapes, visible } from '../../schema/index.js';
-import { maskAssignments } from './assignments.js';
+import { maskAssignments, withKeyDigests } from './assignments.js';
 import type { SafeText } from './safe-text.js';
 
 const PLAN_TIME = '(time of the plan)';
@@ -60,7 +60,7 @@ export class Masker {
 
   /** Masks a document. Terraform cannot mark its parts, so values assigned to secret-sounding names are masked, too. */
   document(text: string): SafeText {
-    return visible(maskAssignments(maskShapes(this.#words.mask(this.#index.mask(text))))) as SafeText;
+    return visible(maskAssignments(withKeyDigests(maskShapes(this.#words.mask(this.#index.mask(text)))))) as SafeText;
   }
 
   /** True when the text contains a known secret or something that looks like one. */

@@ -84,12 +84,15 @@ function withOwnNames(named: readonly { name: string; review: Review }[], masker
 }
 
 function headlineOf(sorted: readonly ProjectReview[], counts: Counts, decision: Decision): SafeText {
-  const whole = say`${counted(sorted.length, 'project')}: ${summaryOf(counts)}`;
-  const [first] = sorted;
+  const noun = sorted[0]?.review.plan.base === undefined ? 'project' : 'stack';
+  const whole = say`${counted(sorted.length, noun)}: ${summaryOf(counts)}`;
+  const [first, second] = sorted;
+  // The stacks of one environment: usually one of them changes.
+  if (first && noun === 'stack' && second?.review.decision === 'nothing') return first.review.headline;
   if (first === undefined || decision === 'nothing' || decision === 'changes') return whole;
   const worst = (first.review.headline.split(' · ')[0] ?? '') as SafeText;
   const others = sorted.filter(({ review }) => review.decision === decision).length - 1;
-  const more = others === 0 ? say`` : say` (and ${counted(others, 'other project')})`;
+  const more = others === 0 ? say`` : say` (and ${counted(others, `other ${noun}`)})`;
   return joined([say`${first.name}: ${worst}${more}`, whole], ' · ');
 }
 
@@ -105,7 +108,9 @@ function originOf(reviews: readonly Review[]): Review['plan'] {
     const [first, ...others] = new Set(reviews.map(({ plan }) => of(plan)));
     return others.length === 0 ? first : undefined;
   };
+  const base = common((plan) => plan.base);
   return {
+    ...(base !== undefined && { base }),
     tool: common((plan) => plan.tool) ?? 'unknown',
     tool_version: common((plan) => plan.tool_version) ?? null,
     applyable: common((plan) => plan.applyable) ?? null,

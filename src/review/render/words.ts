@@ -66,3 +66,8 @@ export const KIND_SIGNS: Readonly<Record<ChangeKind, string>> = {
 export function signOf({ kind, order }: Change): string {
   return kind === 'replace' && order === 'create-before-destroy' ? '+/-' : KIND_SIGNS[kind];
 }
+
+/** What an offline review rests on; null for that of a real plan. */
+export function assumptionOf({ plan: { base } }: Pick<Review, 'plan'>): string | null {
+  return base === undefined ? null : `Assumes that ${base} is deployed and healthy.`;
+}

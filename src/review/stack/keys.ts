@@ -1,4 +1,5 @@
 // Rows for the seal and for custody.
+import { nameOfKey } from '../../custody/pgp/index.js';
 import type { quorateCluster, StateOf } from '../../schema/resources/index.js';
 import { field } from '../value/json.js';
 import {
@@ -6,7 +7,6 @@ import {
   DERIVED,
   direction,
   type Effect,
-  entries,
   type Judge,
   type Leaf,
   listOf,
@@ -73,6 +73,29 @@ const holders = (reason: string): Effect => ({
 });
 const FEWER_SPARE = holders('fewer shares can be lost');
 
+const threshold: Judge = ({ before, after, resource }) => {
+  const [had = 0, has = 0] = [resource.before, resource.after].map((values) =>
+    Number(field(field(values, 'custody'), 'shares')),
+  );
+  const summary = `custody.threshold: ${textOf(before)} of ${had} → ${textOf(after)} of ${has}`;
+  if (Number(after) < Number(before)) return [{ summary, ...holders('fewer people can generate a root token') }];
+  return [{ summary, ...(has - Number(after) < had - Number(before) && FEWER_SPARE) }];
+};
+
+/** Anybody can put any name into a key, so the finding has its fingerprint. */
+const recipients: Judge = ({ before, after }) => {
+  const [had = [], has = []] = [before, after].map((keys) => listOf(keys).map((key) => textOf(key).trim()));
+  const edits = [
+    ...has.filter((key) => !had.includes(key)).map((key) => ({ ...nameOfKey(key), verb: 'added' })),
+    ...had.filter((key) => !has.includes(key)).map((key) => ({ ...nameOfKey(key), verb: 'removed' })),
+  ];
+  if (edits.length === 0) return null;
+  const summary = `share holders: ${edits.map(({ name = 'an unreadable key', verb }) => `${name} ${verb}`).join(', ')}`;
+  const keys = edits.map(({ fingerprint = 'unreadable', verb }) => `${fingerprint} ${verb}`).join(', ');
+  const effect = holders('other PGP keys get the shares');
+  return [{ ...effect, summary, detail: `${effect.detail}; fingerprints: ${keys}` }];
+};
+
 export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody'>> = {
   seal: { whole: migration, fields: SEAL },
   former_seal: {
@@ -103,14 +126,8 @@ export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody'>> = {
             ? null
             : direction({ down: FEWER_SPARE })(one),
       },
-      threshold: { judge: direction({ up: FEWER_SPARE, down: holders('fewer people can generate a root token') }) },
-      recipients: {
-        format: 'hidden',
-        judge: entries({
-          added: holders('a new PGP key gets a share'),
-          removed: holders('a holder gets no new share'),
-        }),
-      },
+      threshold: { judge: threshold },
+      recipients: { format: 'hidden', judge: recipients },
     },
   },
 };

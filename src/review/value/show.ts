@@ -94,7 +94,11 @@ function readableText(text: string, masker: Masker): string {
 }
 
 function sizeOf(document: string, masker: Masker): string {
-  return `(document, ${document.split('\n').length} lines, ${digestOf(masker.document(document))})`;
+  const masked = masker.document(document);
+  const [, kind, fingerprint] =
+    /^-----BEGIN ([A-Z ]+)-----\s+\((SHA-256 \S+)\)\s+-----END \1-----\s*$/.exec(masked) ?? [];
+  if (kind !== undefined) return `(${kind.toLowerCase()}, ${fingerprint})`;
+  return `(document, ${document.split('\n').length} lines, ${digestOf(masked)})`;
 }
 
 function writeList(value: readonly unknown[], marks: Marks, masker: Masker): string[] {

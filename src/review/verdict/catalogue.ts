@@ -51,6 +51,7 @@ export const CATALOGUE = {
     'The state was not refreshed, so the plan may rest on what no longer exists.',
   ),
   'QRV-PLAN-UNKNOWN-ACTION': rule('plan', 'unclear', 'The plan has an action that this version does not know.'),
+  'QRV-PLAN-OFFLINE': rule('plan', 'unclear', 'Only a real plan can show what this change does.'),
   'QRV-QUORUM-UNKNOWN': rule('quorum', 'unclear', 'The plan does not say how the membership changes.'),
 
   'QRV-DATA-DESTROYED': rule('destruction', 'approval', 'Something that cannot be recreated is destroyed.'),
@@ -59,6 +60,7 @@ export const CATALOGUE = {
   'QRV-ENGINE-REPLACED': rule('quorum', 'approval', 'The cluster moves to another engine, and cannot move back.'),
   'QRV-MANUAL-UNSEAL': rule('quorum', 'approval', 'People must unseal nodes that unsealed by themselves.'),
   'QRV-SEAL-CHANGED': rule('security', 'approval', 'Another seal or key protects the root key.'),
+  'QRV-TRUST-CHANGED': rule('security', 'approval', 'Vault or OpenBao trusts another issuer, key, server or identity.'),
   'QRV-NET-WORLD': rule('security', 'approval', 'Ingress is allowed from the whole internet.'),
   'QRV-PUBLIC-STORE': rule('security', 'approval', 'A store is open to the public, or no longer closed to it.'),
   'QRV-IAM-PUBLIC': rule('security', 'approval', 'Everybody may use something: a function, a queue, a key, a role.'),

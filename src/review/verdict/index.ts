@@ -8,6 +8,7 @@ import { destroyedFindings, preventDestroyFindings } from './destruction/destroy
 import { safetyNetFindings } from './destruction/safety-nets.js';
 import { switchedOffFindings } from './destruction/switched-off.js';
 import { type Draft, findingOf } from './draft.js';
+import { type Offline, offlineFindings } from './offline.js';
 import { quorumContext } from './quorum/context.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
@@ -27,6 +28,7 @@ export interface Evidence extends SoundnessEvidence {
   readonly checks: readonly Check[];
   readonly actions: readonly Action[];
   readonly configurations: { readonly before: unknown; readonly after: unknown } | undefined;
+  readonly offline?: Offline | undefined;
 }
 
 export const WEIGHT: Readonly<Record<Severity, number>> = { blocked: 0, unclear: 1, approval: 2, note: 3 };
@@ -53,6 +55,7 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
   const quorum = fleets.map((fleet) => judgeQuorum(quorumContext(fleet, plan.errored === true, isDestroy), masker));
   const drafts: Draft[] = [
     ...soundnessFindings(evidence),
+    ...(evidence.offline ? offlineFindings(evidence.offline, items, masker) : []),
     ...quorum.flatMap(({ findings }) => findings),
     ...destroyedFindings(items, fleets, isDestroy, masker),
     ...safetyNetFindings(items, around, masker),

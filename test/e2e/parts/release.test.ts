@@ -2,7 +2,6 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
-import { packageManagerOf } from '../../../src/cli/init/package-manager.js';
 import { reviewWorkflow } from '../../../src/cli/init/review-workflow.js';
 import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
 import { cacheDirectory } from '../../../src/lib/index.js';
@@ -17,11 +16,12 @@ const filesIn = (dir: string) => readdirSync(join(CHECKOUT, dir)).map((name) => 
 describe.runIf(process.env['CI'] || existsSync(ACTIONLINT))('the linters accept', () => {
   test('our workflows, and those that are generated', async () => {
     const dir = await temporaryDir();
-    writeFileSync(join(dir, 'review.yml'), reviewWorkflow(packageManagerOf(dir)));
+    writeFileSync(join(dir, 'review.yml'), reviewWorkflow(dir, true).text);
     const generated = ['review.yml', writeUpgradeWorkflow(dir, 'prod', true), writeUpgradeWorkflow(dir, 'own', false)];
     const files = [
       ...filesIn('.github/workflows'),
       'docs/examples/workflow.yml',
+      'docs/examples/deploy-to-servers.yml',
       ...generated.map((name) => join(dir, name)),
     ];
     expect(await run(ACTIONLINT, ['-shellcheck', SHELLCHECK, ...files])).toMatchObject({ all: '', exitCode: 0 });

@@ -10,6 +10,8 @@ export interface Scenario {
   formerLeader: Server;
   /** Id of that snapshot. */
   oldest: string;
+  /** The file with the review of the upgrade's pull request. */
+  approvedUpgrade: string;
 }
 
 /** The operations in the store's journal, oldest first. */

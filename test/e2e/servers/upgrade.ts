@@ -40,7 +40,7 @@ export function upgrade(scenario: Scenario): void {
   let old: Awaited<ReturnType<typeof observe>>;
   let oldUsers: string[][];
 
-  test("the colleague's upgrade locks the first operator out, and loses no write and no snapshot", async () => {
+  test("the colleague's approved upgrade locks the first operator out, and loses no write and no snapshot", async () => {
     const { team, timeout } = scenario;
     const [one] = team.servers;
     [old, oldUsers] = [await observe(team), await usersOf(team)];
@@ -60,17 +60,15 @@ export function upgrade(scenario: Scenario): void {
       }
     };
     const deploy = async () => {
-      const deployed = team.deploy(team.colleague);
+      const deployed = team.deploy(team.colleague, ['--approved', scenario.approvedUpgrade]);
       await Promise.all([deployed, collide()]).finally(() => deployed);
       return await deployed;
     };
     const text = await losingNothing(team, () => team.counting(one, deploy));
     expect(text).toContain('for a moment no host may fail');
-    expect(text).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause for about 1 s$/ms);
     // An unplanned election can take the place of the step-down.
     expect(new Set(text.match(/^ +step down \S+/gm)).size, text).toBeLessThanOrEqual(1);
     expect(text).not.toMatch(/^ +(restart|rotate the key)\b/m);
-    expect(/^Review of .*?^fingerprint /ms.exec(text)?.[0].split('\n').length, text).toBeLessThanOrEqual(30);
     expect(text).not.toContain('corrected');
     // Only what has changed is sent.
     expect(text).toContain('engine/bao');

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { Engine, Platform } from '../../../src/constructs/index.js';
+import { Custody, Engine, Platform } from '../../../src/constructs/index.js';
 import { fleetsOf } from '../../../src/review/fleet/index.js';
 import { reviewPlan } from '../../../src/review/index.js';
 import { CLOUD } from '../../../src/review/stack/cloud.js';
@@ -12,7 +12,7 @@ import { assetsInto, replaceAssets } from '../../support/image/assets.js';
 import { CLUSTER_EDITS } from '../../support/review/cluster-edits.js';
 import { PLATFORM_EDITS } from '../../support/review/platform-edits.js';
 import { planBetween, type Resources, resourcesOf } from '../../support/review/stack-plans.js';
-import { assets, removeAssets } from '../../support/stacks/synth.js';
+import { assets, RECIPIENTS, removeAssets } from '../../support/stacks/synth.js';
 
 const dir = Object.assign(replaceAssets(), {
   assets: assetsInto(assets(), {
@@ -57,6 +57,19 @@ test('another id of the construct breaks clients', () => {
   const first = resourcesOf(dir.assets, {});
   const second = resourcesOf(dir.assets, {}, 'secrets');
   expect([judged('name', first, second), judged('name', second, first)]).toEqual(['CLIENTS-BREAK', 'CLIENTS-BREAK']);
+});
+
+test('from one holder to two of three, the review names the new ones, and reports no loss of spare shares', () => {
+  const holding = (count: number, threshold: number) =>
+    resourcesOf(dir.assets, { custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, count), threshold }) });
+  const { findings, quorum } = reviewPlan(planBetween(holding(1, 1), holding(3, 2)));
+  expect(quorum[0]?.stack_changes?.[0]).toMatchObject({ summary: 'custody.threshold: 1 of 1 → 2 of 3', findings: [] });
+  expect(findings.filter(({ code }) => code === 'QRV-KEY-POLICY')).toMatchObject([
+    {
+      title: expect.stringMatching(/^share holders: .+> added, .+> added/),
+      detail: expect.stringMatching(/[\da-f]{40} added/i),
+    },
+  ]);
 });
 
 const OUTBOUND = PLATFORM_EDITS.filter(([option]) => option === 'platform.outboundHttps');

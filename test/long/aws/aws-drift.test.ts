@@ -1,5 +1,8 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { S3 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Review, refusalOf } from '../../../src/review/index.js';
 import { ByHand } from '../../support/aws/by-hand.js';
 import { ACCOUNT } from '../../support/aws/platform/network.js';
 import {
@@ -15,6 +18,7 @@ import {
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
 import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { endWithSummary } from '../../support/labs/summary.js';
+import { OfflinePair } from '../../support/review/offline-pair.js';
 
 /**
  * Left out here: `aws.test.ts` stops, changes and loses the machines of a running cluster. An empty set would mark the
@@ -77,6 +81,30 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
     const whole = await ByHand.in(account);
     for (const address of PROTECTED) expect(whole.idOf(address)).toBe(half.idOf(address));
     await assertEmptyPlan(account);
+  });
+
+  test.each([
+    "clients: ['10.0.0.0/8'], auditDays: 30, volume: { size: 8 }, outboundHttps: true,",
+    "cidr: '10.77.0.0/16',",
+  ])('the offline review of %s is at least as severe as the real plan', async (options) => {
+    const configuration = () => JSON.parse(readFileSync(join(account.stack, 'cdk.tf.json'), 'utf8'));
+    const [before, edited] = [configuration(), `instanceConnect: true, ...{ ${options} },`];
+    changeStack(account.lab, 'instanceConnect: true,', edited);
+    const { stdout, text } = await account.world.quorate(account.lab, [
+      'review',
+      '--stack',
+      account.lab.environment,
+      '--format',
+      'json',
+    ]);
+    using pair = new OfflinePair(before, configuration());
+    changeStack(account.lab, edited, 'instanceConnect: true,');
+    writeFileSync(join(account.stack, 'cdk.tf.json'), JSON.stringify(before));
+    expect(stdout, text).not.toBe('');
+    const [real, offline]: [Review, Review] = [JSON.parse(stdout), await pair.offline()];
+    expect(real.exit_code, real.headline).toBeGreaterThanOrEqual(3);
+    expect(offline.exit_code, `${offline.headline}\n${real.headline}`).toBeGreaterThanOrEqual(real.exit_code);
+    if (real.decision === 'approval') expect(refusalOf(offline, real, offline.approval?.configuration)).toBeNull();
   });
 
   test('settings that were changed by hand are set back', async () => {

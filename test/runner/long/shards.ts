@@ -78,6 +78,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/servers/rig', 'openbao', 'qemu'],
   ],
   'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
+  reviews: [['e2e/parts/review/offline-edits']],
   trial: [['e2e/parts/sandbox/trial-unit']],
   vault: [['e2e/day-two', 'nspawn'], ['e2e/secrets'], ['integration/lab', 'nspawn'], ['integration/upgrade', 'nspawn']],
   vault2: [

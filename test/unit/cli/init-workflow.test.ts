@@ -1,4 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -6,6 +7,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { initCommand } from '../../../src/cli/init.js';
+import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
 import { call } from '../../support/cli/called.js';
 
 const workflow = z.object({
@@ -13,7 +15,6 @@ const workflow = z.object({
   permissions: z.record(z.string(), z.string()),
   jobs: z.strictObject({
     review: z.looseObject({
-      if: z.string(),
       permissions: z.record(z.string(), z.string()),
       steps: z.array(
         z.looseObject({
@@ -53,37 +54,95 @@ describe.each([
 ])('the workflow of a project with %s keeps to the guide on strangers:', (lockFile, content, install) => {
   test('actions are pinned by commit, to those of the example that the guide names', async () => {
     const text = await written(lockFile, content);
-    const example = pinned(readFileSync('docs/examples/workflow.yml', 'utf8'));
+    const example = ['docs/examples/workflow.yml', 'action.yml'].flatMap((file) => pinned(readFileSync(file, 'utf8')));
     const used = pinned(text);
     expect(used).toHaveLength(text.match(/uses:/g)?.length ?? 0);
     expect(used.filter((action) => !example.includes(action))).toEqual([]);
     expect(used.filter((action) => !/@[0-9a-f]{40} # v\d+\.\d+\.\d+$/.test(action ?? ''))).toEqual([]);
   });
 
-  test('credentials need no environment, are for branches of the repository, and follow the installation', async () => {
-    const { permissions, jobs } = workflow.parse(parse(await written(lockFile, content)));
-    const { steps, ...job } = jobs.review;
-    expect(permissions).toEqual({ contents: 'read' });
-    expect(job).toMatchObject({
-      if: 'github.event.pull_request.head.repo.full_name == github.repository',
-      permissions: { contents: 'read', 'pull-requests': 'write', 'id-token': 'write' },
-    });
-    expect(job).not.toHaveProperty('environment');
-    const installation = steps.findIndex(({ run }) => run?.endsWith(install));
-    const credentials = steps.findIndex(({ uses }) => uses?.startsWith('aws-actions/configure-aws-credentials@'));
-    expect(installation).toBeGreaterThan(0);
-    expect(credentials).toBeGreaterThan(installation);
-    expect(steps[credentials]?.with).toMatchObject({ 'role-to-assume': '${{ vars.AWS_ROLE }}' });
-  });
-
-  test('the checkout keeps no token, no step has the approval key, and no plan leaves the job', async () => {
+  test('the job has no credential, runs for forks, and installs without scripts', async () => {
     const text = await written(lockFile, content);
-    const { steps } = workflow.parse(parse(text)).jobs.review;
+    const { permissions, jobs } = workflow.parse(parse(text));
+    const { steps, ...job } = jobs.review;
+    expect([permissions, job.permissions]).toEqual([
+      { contents: 'read' },
+      { contents: 'read', 'pull-requests': 'write' },
+    ]);
+    expect(Object.keys(job)).toEqual(['permissions', 'runs-on', 'concurrency']);
+    expect(steps.find(({ run }) => run)?.run).toContain(install);
     expect(steps[0]).toMatchObject({ with: { 'persist-credentials': false } });
-    expect(text).not.toMatch(/secrets\.|QUORATE_APPROVAL_KEY|upload-artifact|actions\/cache/);
-    expect(steps.at(-1)).toMatchObject({ if: 'always()', run: 'git clean -ffdxq' });
+    expect(text).not.toMatch(/secrets\.|vars\.|QUORATE_APPROVAL_KEY|actions\/cache/);
+    expect(steps.at(-1)?.with['path']).toBe('review.json\nreview.html\n');
   });
 });
+
+describe('in a package of a repository', () => {
+  const init = async (remote: string, ...args: string[]) => {
+    const project = path.join(dir, 'packages/infra');
+    mkdirSync(project, { recursive: true });
+    writeFileSync(path.join(project, 'package.json'), '{}');
+    writeFileSync(path.join(project, `quorate-${packageJson.version}.tgz`), '');
+    writeFileSync(path.join(project, 'cdktf.json'), '{ "app": "node --import tsx src/app.ts", "output": "dist/tf" }');
+    writeFileSync(path.join(dir, 'package-lock.json'), '');
+    execFileSync('sh', ['-ec', 'git init --quiet; git config remote.origin.url "$0"', remote], { cwd: dir });
+    const { exitCode, stdout, stderr } = await call(initCommand, project, ['--yes', '--no-install', ...args]);
+    expect(exitCode, stderr).toBe(0);
+    return stdout;
+  };
+  const read = (name: string) => readFileSync(path.join(dir, name), 'utf8');
+
+  test.each(['aws', 'azure', 'google'])(
+    'the workflow for %s is at the root, and runs in the package',
+    async (platform) => {
+      await init('git@github.com:gitlab-fans/infra.git', '--platform', platform);
+      const { defaults, steps } = parse(read('.github/workflows/quorate.yml')).jobs.review;
+      expect(defaults.run['working-directory']).toBe('packages/infra');
+      expect(steps).toContainEqual({ run: 'npm ci --ignore-scripts', 'working-directory': '.' });
+    },
+  );
+
+  test('the printed imports and the ignored files fit the app', async () => {
+    expect(await init('')).toContain("import { LabStack } from '../stacks/lab';");
+    expect(read('packages/infra/.gitignore')).toContain('\ndist/tf/\n');
+  });
+
+  test.each(['git@gitlab.com:team/infra.git', 'https://gitlab.example.com/team/github.git'])(
+    '%s gets a job for GitLab, once',
+    async (remote) => {
+      await init(remote);
+      expect(parse(read('.gitlab-ci.yml'))['quorate-review'].script).toContain('--post gitlab');
+      expect(existsSync(path.join(dir, '.github'))).toBe(false);
+      expect(await init(remote)).not.toMatch(/wrote|include/);
+    },
+  );
+
+  test('an existing pipeline stays, and the lines that include the job are printed', async () => {
+    writeFileSync(path.join(dir, '.gitlab-ci.yml'), 'build: {}');
+    expect(await init('git@code.example.com:team/infra.git')).toContain('include:\n  - local: .gitlab/quorate.yml');
+    expect([read('.gitlab-ci.yml'), read('.gitlab/quorate.yml')]).toEqual([
+      'build: {}',
+      expect.stringContaining('--against'),
+    ]);
+  });
+});
+
+test.each([
+  { hasBranch: false, requests: 0, expected: ['git push', 'gh pr create'] },
+  { hasBranch: true, requests: 0, expected: ['gh pr create'] },
+  { hasBranch: true, requests: 1, expected: [] },
+])(
+  'the upgrade workflow, with a branch: $hasBranch, and $requests pull requests, runs $expected',
+  ({ hasBranch, requests, expected }) => {
+    const { steps } = parse(readFileSync(path.join(dir, writeUpgradeWorkflow(dir, 'prod', false)), 'utf8')).jobs
+      .upgrade;
+    const programs = `jq() { echo changed; }
+gh() { if [ "$2" = list ]; then echo ${requests}; else echo gh "$@"; fi; }
+git() { if [ "$1" = ls-remote ]; then ${hasBranch}; else echo git "$@"; fi; }`;
+    const printed = execFileSync('bash', ['-ec', `${programs}\n${steps.at(-1).run}`], { encoding: 'utf8' });
+    expect(printed.match(/git push|gh pr create/g) ?? []).toEqual(expected);
+  },
+);
 
 test.each([
   ['git+https://example.org/team/quorate.git#v0.2.0', true],

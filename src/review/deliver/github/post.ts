@@ -86,11 +86,15 @@ export async function postComment(
 function foldedComment(review: Review, marker: string, commit?: string): string {
   const where = review.environment === null ? '' : ` · ${review.environment.replace(/[^\w.-]/g, '_')}`;
   const of = commit === undefined ? '' : ` of commit ${shortCommit(commit)}`;
+  const same =
+    review.plan.base === undefined
+      ? `${counted(review.counts.unchanged, 'object is', 'objects are')} as the configuration${of} says`
+      : `The configuration${of} changes nothing of ${code(review.plan.base)}`;
   return [
     marker,
     `<details><summary>🟢 Quorate review${where} · nothing to do</summary>`,
     '',
-    `${counted(review.counts.unchanged, 'object is', 'objects are')} as the configuration${of} says. Fingerprint ${code(review.fingerprint)}.`,
+    `${same}. Fingerprint ${code(review.fingerprint)}.`,
     '',
     '</details>',
     '',

@@ -5,7 +5,7 @@ import { isRefused } from '../../verdict/failed-plan.js';
 import { type FindingGroup, findingGroups } from '../groups.js';
 import { typesOf } from '../modules.js';
 import { type Overview, overviewsOf, splitFindings } from '../overview.js';
-import { changesTitle, DECISIONS, KINDS, SEVERITIES } from '../words.js';
+import { assumptionOf, changesTitle, DECISIONS, KINDS, SEVERITIES } from '../words.js';
 import { changeRows } from './changes.js';
 import { text } from './escape.js';
 import { otherSections } from './others.js';
@@ -112,11 +112,12 @@ function banner({ decision, headline, environment, counts, plan, findings }: Rev
       ? ''
       : ` · planned with ${plan.tool === 'unknown' ? '' : `${plan.tool} `}${text(plan.tool_version)}`;
   const where = environment === null ? 'Infrastructure review' : `Review of <strong>${text(environment)}</strong>`;
+  const assumption = assumptionOf({ plan });
   const [first = '', ...rest] = headline.split(' · ');
   return (
     `<header class="banner"><div class="wrap"><div class="eyebrow">${where}${made}</div>` +
     `<h1><span class="pill ${decision}">${DECISIONS[decision]}</span><span>${text(first)}</span></h1>` +
-    `${rest.length === 0 ? '' : `<p>${text(rest.join(' · '))}</p>`}${isRefused(findings) ? '' : `<ul class="figures">${list}</ul>`}</div></header>`
+    `${rest.length === 0 ? '' : `<p>${text(rest.join(' · '))}</p>`}${assumption === null ? '' : `<p>${text(assumption)}</p>`}${isRefused(findings) ? '' : `<ul class="figures">${list}</ul>`}</div></header>`
   );
 }
 

@@ -7,7 +7,7 @@ import { isOwn } from '../fold.js';
 import { type FindingGroup, findingGroups, type Group, groupsOf } from '../groups.js';
 import { kindsOf } from '../modules.js';
 import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
-import { changesTitle, DECISIONS, isHeavy, SEVERITIES, SIGNS } from '../words.js';
+import { assumptionOf, changesTitle, DECISIONS, isHeavy, SEVERITIES, SIGNS } from '../words.js';
 import { addChanges } from './changes.js';
 import { code, fence, htmlCode, htmlProse, prose, shortCommit } from './escape.js';
 import { LEVELS, type Level } from './levels.js';
@@ -54,7 +54,10 @@ function write(sheet: Sheet, review: Review, groups: readonly Group[], level: Le
   addHeading(sheet, review, level);
   const projects = projectsOf(review);
   const isEmpty = review.decision === 'nothing' && review.findings.length === 0 && review.changes.length === 0;
-  if (projects !== undefined) addProjects(sheet, review, projects, level);
+  const assumption = assumptionOf(review);
+  if (assumption !== null) sheet.add('', prose(assumption));
+  if (projects !== undefined && assumption !== null) addStacks(sheet, projects, level);
+  else if (projects !== undefined) addProjects(sheet, review, projects, level);
   else if (!isEmpty) addBody(sheet, review, groups, level, true);
   if (options.next !== undefined && options.next.length > 0) addNext(sheet, review, options.next);
   addFooter(sheet, review, level, options);
@@ -97,6 +100,14 @@ function addFolded(sheet: Sheet, review: Review, level: Level): void {
   sheet.add('', '</details>');
 }
 
+/** The stacks of one environment, each with its own first screen. */
+function addStacks(sheet: Sheet, stacks: readonly ProjectReview[], level: Level): void {
+  for (const { name, review } of stacks) {
+    sheet.add('', `${SIGNS[review.decision]} Stack ${code(name)} · ${DECISIONS[review.decision]}`);
+    addBody(sheet, review, groupsOf(review.changes), level, true);
+  }
+}
+
 /** The findings of all projects, then each project as one line, which opens to show its changes. */
 function addProjects(sheet: Sheet, review: Review, projects: readonly ProjectReview[], level: Level): void {
   addFindings(sheet, review.findings, level.findings);
@@ -130,7 +141,10 @@ function addHeading(sheet: Sheet, review: Review, level: Level): void {
   const { decision } = review;
   sheet.add(`### ${SIGNS[decision]} Quorate review${where} · ${DECISIONS[decision]}`);
   // With nothing to decide, the overview says all that the headline would.
-  const hasOverview = review.projects === undefined && level.changes !== 'none' && overviewsOf(review).length > 0;
+  const hasOverview =
+    (review.projects === undefined || review.plan.base !== undefined) &&
+    level.changes !== 'none' &&
+    overviewsOf(review).length > 0;
   if (decision !== 'changes' || !hasOverview) sheet.add('', `**${prose(review.headline)}**`);
 }
 

@@ -9,7 +9,7 @@ import { type FindingGroup, findingGroups } from '../groups.js';
 import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
 import { phasesOf } from '../phases.js';
 import { votesText } from '../votes.js';
-import { changesTitle, DECISIONS, isHeavy, SEVERITIES } from '../words.js';
+import { assumptionOf, changesTitle, DECISIONS, isHeavy, SEVERITIES } from '../words.js';
 import { changeBlock, changeBlocks, changeLine, foldedBlocks, outputBlock } from './changes.js';
 
 /** What a terminal report depends on besides the review. */
@@ -49,11 +49,17 @@ export function renderTerminal(review: Review, options: TerminalOptions = {}): s
       : projects
           .toReversed()
           .flatMap(({ name, review: own }) => [projectLine(name, own, paint), ...bodyOf(own, paint, options)]);
-  const all = [heading(review, paint), ...blocks, verdict(review, paint, options.next ?? [])];
+  const all = [
+    [heading(review, paint), assumptionOf(review) ?? []].flat().join('\n'),
+    ...blocks,
+    verdict(review, paint, options.next ?? []),
+  ];
   return `${all.filter((block) => block !== '').join('\n\n')}\n`;
 }
 
-function projectLine(name: string, { decision, headline }: Review, paint: Paint): string {
+function projectLine(name: string, { decision, headline, plan }: Review, paint: Paint): string {
+  if (plan.base !== undefined)
+    return `${paint('bold', `Stack ${name}`)}: ${paint(COLOURS[decision], DECISIONS[decision])}`;
   return `${paint('bold', `Project ${name}`)}: ${paint(COLOURS[decision], DECISIONS[decision])} ${paint('dim', `— ${headline}`)}`;
 }
 

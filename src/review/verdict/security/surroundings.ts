@@ -168,7 +168,8 @@ function namesOf(items: readonly Reviewed[], kind: 'create' | 'delete'): Set<str
   for (const { raw, change } of items) {
     if (change.kind !== kind || raw.mode === 'data' || PARTS.test(raw.type)) continue;
     const values = kind === 'create' ? raw.change.after : raw.change.before;
-    for (const name of IDENTITIES) {
+    // The ID of a new mount is its path.
+    for (const name of raw.type.startsWith('vault_') ? [...IDENTITIES, 'path'] : IDENTITIES) {
       const value = stringField(values, name);
       if (value !== undefined && value !== '') names.add(value);
     }

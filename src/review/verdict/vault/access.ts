@@ -9,23 +9,30 @@ import { UNKNOWN } from '../../value/show.js';
 import type { Code } from '../catalogue.js';
 import type { Draft } from '../draft.js';
 import type { Surroundings } from '../security/surroundings.js';
+import type { ArgumentFinding } from './arguments.js';
 import { policyEffects } from './policy.js';
 
-type Found = Omit<Draft, 'address'>;
+type Found = Omit<ArgumentFinding, 'address'>;
 
-/** Findings for policies, roles, groups and settings that allow more. */
-export function accessFindings(items: readonly Reviewed[], around: Surroundings, masker: Masker): Draft[] {
+/** Names of the policies that a new role may have. What a new policy allows is judged where it is created. */
+export function harmlessPolicies(items: readonly Reviewed[]): ReadonlySet<string> {
   const created = items.filter(({ raw, change }) => raw.type === 'vault_policy' && change.kind === 'create');
-  // What a new policy allows is judged where it is created.
-  const harmless = new Set(['default', ...created.flatMap(({ after }) => textsIn(after, ['name']))]);
-  return items.flatMap((item) =>
-    [
-      ...policyText(item, around, masker),
-      ...attached(item, harmless, around, masker),
-      ...bindings(item, masker),
-      ...switches(item, masker),
-    ].map((found) => ({ ...found, address: item.change.address })),
-  );
+  return new Set(['default', ...created.flatMap(({ after }) => textsIn(after, ['name']))]);
+}
+
+/** Findings for a policy, role, group or setting that allows more. */
+export function accessFindings(
+  item: Reviewed,
+  harmless: ReadonlySet<string>,
+  around: Surroundings,
+  masker: Masker,
+): ArgumentFinding[] {
+  return [
+    ...policyText(item, around, masker).map((found) => ({ ...found, about: ['path', 'data_json'] })),
+    ...attached(item, harmless, around, masker),
+    ...bindings(item, masker),
+    ...switches(item, masker),
+  ].map((found) => ({ ...found, address: item.change.address }));
 }
 
 const shown = (texts: readonly string[], masker: Masker) =>
@@ -34,7 +41,7 @@ const shown = (texts: readonly string[], masker: Masker) =>
     3,
   );
 
-function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Found[] {
+function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Draft[] {
   const path = stringField(after, 'path') ?? '';
   // See `checkIssuerBefore`. The provider marks what is written as sensitive.
   if (raw.type === 'vault_generic_endpoint' && path === 'auth/issuer-check/config')
@@ -77,11 +84,16 @@ function attached(item: Reviewed, harmless: ReadonlySet<string>, around: Surroun
     change.kind === 'create' &&
     (raw.type === 'vault_identity_group' || around.isNew(raw, ['group_id', 'canonical_id']));
   const members = isOfNew ? [] : gained(isAlias ? ['name'] : MEMBERS);
-  const titles = [
-    ...(policies.length > 0 ? [say`its tokens get the policy ${shown(policies, masker)}`] : []),
-    ...(members.length > 0 ? [say`${shown(members, masker)} gets the policies of an existing identity or group`] : []),
+  const found = (names: readonly string[], about: readonly string[], title: SafeText): Found[] =>
+    names.length === 0 ? [] : [{ code: 'QRV-IAM-ATTACHED', about, title }];
+  return [
+    ...found(policies, POLICIES, say`its tokens get the policy ${shown(policies, masker)}`),
+    ...found(
+      members,
+      isAlias ? ['name'] : MEMBERS,
+      say`${shown(members, masker)} gets the policies of an existing identity or group`,
+    ),
   ];
-  return titles.map((title) => ({ code: 'QRV-IAM-ATTACHED', title }));
 }
 
 /** Without a value, these allow everybody. */
@@ -112,8 +124,8 @@ function bindings({ raw, after, change }: Reviewed, masker: Masker): Found[] {
   if (widened.length === 0) return [];
   const what = shown(widened, masker);
   return change.kind === 'create'
-    ? [{ code: 'QRV-IAM-WILDCARD', title: say`${what} admits everybody` }]
-    : [{ code: 'QRV-IAM-BROADENED', title: say`${what} admits more than before` }];
+    ? [{ code: 'QRV-IAM-WILDCARD', about: widened, title: say`${what} admits everybody` }]
+    : [{ code: 'QRV-IAM-BROADENED', about: widened, title: say`${what} admits more than before` }];
 }
 
 /** Settings with their weak value. New objects count unless that value is common. */
@@ -144,10 +156,13 @@ function switches({ raw, after, change }: Reviewed, masker: Masker): Found[] {
       .split(' ')
       .filter((name) => settingOf(after, name) === String(weak) && settingOf(before, name) !== String(weak))
       .filter(() => !(isCommon && change.kind === 'create'))
-      .map((name) => ({ code, title: say`${masker.text(`${name} = ${weak}`)}: ${effect}` })),
+      .map((name) => ({ code, about: [name, 'options'], title: say`${masker.text(`${name} = ${weak}`)}: ${effect}` })),
   );
   const unhashed = ['audit_non_hmac_request_keys', 'audit_non_hmac_response_keys'];
   const keys = textsIn(raw.change.after, unhashed).filter((key) => !textsIn(before, unhashed).includes(key));
   if (keys.length === 0 || isUnset(before)) return flipped;
-  return [...flipped, { code: 'QRV-SECRET-CLEAR', title: say`the audit log gets ${shown(keys, masker)} in plaintext` }];
+  return [
+    ...flipped,
+    { code: 'QRV-SECRET-CLEAR', about: unhashed, title: say`the audit log gets ${shown(keys, masker)} in plaintext` },
+  ];
 }

@@ -4,21 +4,33 @@ import { type SafeText, say } from '../../mask/safe-text.js';
 import { field, stringField } from '../../value/json.js';
 import type { Draft } from '../draft.js';
 import type { Surroundings } from '../security/surroundings.js';
-import { accessFindings } from './access.js';
+import { accessFindings, harmlessPolicies } from './access.js';
+import { administratorsIn } from './administrators.js';
+import { type ArgumentFinding, argumentFindings } from './arguments.js';
 
 /** Findings for the provider `vault`, which also configures OpenBao. Mounts and keys are among the holdings. */
 export function vaultFindings(all: readonly Reviewed[], around: Surroundings, masker: Masker): Draft[] {
   const items = all.filter(({ raw }) => raw.type.startsWith('vault_') && raw.mode !== 'data');
-  const written = items.filter(({ change }) => ['create', 'update', 'replace'].includes(change.kind));
+  const administrators = administratorsIn(items, masker);
+  const explained = new Set(administrators.flatMap((one) => one.items));
+  const harmless = harmlessPolicies(items);
+  const findingsOf = (item: Reviewed): Draft[] => {
+    const { kind, address } = item.change;
+    const title = kind === 'update' ? interrupted(item, masker) : lost(item, around, masker);
+    const losses: ArgumentFinding[] =
+      title === undefined ? [] : [{ code: 'QRV-ACCESS-LOST', address, title, about: INTERRUPTING }];
+    if (!['create', 'update', 'replace'].includes(kind)) return losses;
+    const specific = [...losses, ...accessFindings(item, harmless, around, masker)];
+    return [...specific, ...argumentFindings(item, specific, around, masker)];
+  };
   return [
-    ...items.flatMap((item): Draft[] => {
-      const title = item.change.kind === 'update' ? interrupted(item, masker) : lost(item, around, masker);
-      return title === undefined ? [] : [{ code: 'QRV-ACCESS-LOST', address: item.change.address, title }];
-    }),
-    ...accessFindings(written, around, masker),
+    ...administrators.map(({ finding }) => finding),
+    ...items.filter((item) => !explained.has(item)).flatMap(findingsOf),
   ];
 }
 
+/** The arguments that a finding about lost access explains. */
+const INTERRUPTING = ['path', 'name', 'role_name', 'disabled', 'min_decryption_version'];
 const AUTH_METHOD = /^vault_(?:\w+_)?auth_backend$/;
 const MOUNT = /^vault_(?:mount|\w+_secret_backend|database_secrets_mount)$/;
 
@@ -63,7 +75,7 @@ function interrupted({ raw }: Reviewed, masker: Masker): SafeText | undefined {
   const [from, to] = [before, after].map((values) => stringField(values, 'path'));
   if ((AUTH_METHOD.test(raw.type) || MOUNT.test(raw.type)) && from && to && from !== to)
     return say`${masker.text(from)} moves to ${masker.text(to)}: clients of the old path fail, and its leases are revoked`;
-  if (field(before, 'disabled') === false && field(after, 'disabled') === true)
+  if (field(before, 'disabled') !== true && field(after, 'disabled') === true)
     return say`it is disabled: its tokens stop working`;
   const [was = 0, becomes = 0] = [before, after].map((values) => Number(field(values, 'min_decryption_version') ?? 0));
   return becomes > Math.max(was, 1) ? say`ciphertexts of key versions below ${becomes} cannot be decrypted` : undefined;

@@ -90,8 +90,13 @@ Host *
   }
 
   /** Deploys, and expects a healthy cluster with one voter of this release on each server, and no other node. */
-  async deployed(servers: readonly Server[], engine: string, by = this.lab): Promise<string> {
-    const { exitCode, text } = await quorateIn(by, 'deploy', '--auto-approve');
+  async deployed(
+    servers: readonly Server[],
+    engine: string,
+    by = this.lab,
+    approval: readonly string[] = ['--auto-approve'],
+  ): Promise<string> {
+    const { exitCode, text } = await quorateIn(by, 'deploy', ...approval);
     expect(exitCode, text).toBe(0);
     await this.healthy(servers, engine);
     for (const { name } of servers) expect(await this.rig.run(name, 'ls /var/lib/quorate-services | wc -l')).toBe('1');

@@ -129,8 +129,8 @@ export class Team extends BehindJumpHost {
   }
 
   /** Deploys the stack as it is, and expects a healthy cluster of its version. */
-  deploy(by = this.lab): Promise<string> {
-    return this.deployed(this.servers, `openbao@${this.version}`, by);
+  deploy(by = this.lab, approval?: readonly string[]): Promise<string> {
+    return this.deployed(this.servers, `openbao@${this.version}`, by, approval);
   }
 
   expectHealthy(): Promise<void> {

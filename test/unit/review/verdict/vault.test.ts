@@ -1,4 +1,7 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { render } from '../../../../src/review/index.js';
+import { change } from '../../../support/review/plans.js';
 import { codes, create, destroy, reviewSynthetic, update } from '../../../support/review/review.js';
 
 const found = (...changes: Parameters<typeof reviewSynthetic>[0]) => codes(reviewSynthetic(changes));
@@ -54,7 +57,57 @@ it.each([
   ['audit', { options: {} }, { options: { log_raw: 'true' } }, 'QRV-SECRET-CLEAR'],
 ])('vault_%s from %j to %j is %s', (type, before, after, code) => {
   expect(found(update(`vault_${type}.a`, before, after))).toEqual([code]);
-  if (type !== 'mount') expect(found(update(`vault_${type}.a`, after, before))).toEqual([]);
+  // The other direction allows less, and so may shut clients out.
+  const reverted = type === 'audit' ? 'QRV-VALUE-UNKNOWN' : 'QRV-TRUST-CHANGED';
+  if (type !== 'mount')
+    expect(found(update(`vault_${type}.a`, after, before))).toEqual(type.startsWith('transit') ? [] : [reverted]);
+});
+
+it.each([
+  ['approle_auth_backend_role', { token_period: 0 }, { token_period: 3600 }, ['QRV-SETTING-WEAKER']],
+  ['approle_auth_backend_role', { secret_id_ttl: 600 }, { secret_id_ttl: 0 }, ['QRV-SETTING-WEAKER']],
+  ['approle_auth_backend_role', { token_ttl: 600 }, { token_ttl: 60 }, ['QRV-CLIENTS-BREAK']],
+  ['auth_backend', { tune: [{ max_lease_ttl: '30m' }] }, { tune: [{ max_lease_ttl: '8h' }] }, ['QRV-SETTING-WEAKER']],
+  ['mount', { options: { version: '1' } }, { options: { version: '2' } }, ['QRV-CLIENTS-BREAK']],
+  ['pki_secret_backend_role', { allow_localhost: false }, {}, ['QRV-TRUST-CHANGED']],
+  ['mount', {}, { argument_of_a_later_release: true }, ['QRV-VALUE-UNKNOWN']],
+  ['ldap_auth_backend', { url: 'ldaps://a' }, { url: 'ldaps://b' }, ['QRV-VALUE-UNKNOWN']],
+  ['mount', { description: 'a', local: null }, { description: 'b', local: false }, []],
+  ['approle_auth_backend_role', { token_policies: ['a', 'b'] }, { token_policies: ['b', 'a'] }, []],
+])('vault_%s from %j to %j has %j', (type, before, after, expected) => {
+  expect(found(update(`vault_${type}.a`, before, after))).toEqual(expected);
+});
+
+it('a swapped signing key needs approval, and the report tells the keys apart', async () => {
+  const [before, after] = [1, 2].map(() => ({
+    jwt_validation_pubkeys: [
+      generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' }),
+    ],
+  }));
+  const review = reviewSynthetic([update('vault_jwt_auth_backend.a', before, after)]);
+  expect(codes(review)).toEqual(['QRV-TRUST-CHANGED']);
+  expect(new Set((await render(review, 'terminal')).match(/SHA-256 \w+/g)).size).toBe(2);
+});
+
+it('an empty value in the place of null is no drift', () => {
+  const driftTo = (after: object) => {
+    const resource_drift = [change(update('vault_mount.a', { options: null, tune: [{ keys: null }] }, after))];
+    return reviewSynthetic([update('vault_mount.a', {}, { description: 'b' })], {}, { resource_drift }).drift;
+  };
+  expect(driftTo({ options: {}, tune: [{ keys: [] }] })).toEqual([]);
+  expect(driftTo({ options: {}, tune: [{ keys: ['a'] }] })).toMatchObject([{ attributes: [{ path: 'tune[0].keys' }] }]);
+});
+
+it('a new administrator whose user has other values than the construct gives it is not explained away', () => {
+  const entity = create('vault_identity_entity.administrator["bob"]', {
+    name: 'bob',
+    policies: ['cluster-administrators'],
+  });
+  const user = create('vault_generic_endpoint.administrator["bob"]', {
+    path: 'auth/userpass/users/bob',
+    data_json: '{}',
+  });
+  expect(found(entity, user)).toEqual(['QRV-IAM-ATTACHED', 'QRV-VALUE-UNKNOWN']);
 });
 
 describe('a new role', () => {
@@ -62,8 +115,8 @@ describe('a new role', () => {
   const role = (more: object) =>
     create('vault_jwt_auth_backend_role.app', { token_policies: ['default', 'app'], ...more });
 
-  it('needs no approval with its own new policy, but with an existing one', () => {
-    expect(found(policy, role({ bound_claims: { sub: 'repo:acme/app:*' } }))).toEqual([]);
+  it('needs approval, and an existing policy is named', () => {
+    expect(found(policy, role({ bound_claims: { sub: 'repo:acme/app:*' } }))).toEqual(['QRV-TRUST-CHANGED']);
     expect(found(role({}))).toEqual(['QRV-IAM-ATTACHED']);
   });
 

@@ -1,0 +1,135 @@
+// The generated configuration stack, under the real provider `vault` and a real engine.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { CONFIGURATION } from '../../../../src/cli/init/configuration.js';
+import { refusalOf, render } from '../../../../src/review/index.js';
+import { isKnownType, meaningOf } from '../../../../src/review/verdict/vault/table.js';
+import type { Json } from '../../../support/clouds/front.js';
+import { HAS_VAULT_PROVIDER, offerVaultProvider } from '../../../support/configuration/provider.js';
+import { testEngine } from '../../../support/engine/test-engine.js';
+import { Lab } from '../../../support/labs/lab.js';
+import { OfflinePair, reviewIn, verdictOf } from '../../../support/review/offline-pair.js';
+
+const ADDRESS = '127.64.251.1:8200';
+const MAIN = `import { App } from 'cdktf';
+import { ConfigurationStack } from './configuration';
+const app = new App();
+new ConfigurationStack(app, 'prod-config', { environment: 'prod', administrators: ['alice', 'bob'] });
+app.synth();`;
+
+describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
+  let lab: Lab;
+  let dir: string;
+  let base: string;
+  const stop = new AbortController();
+  const variables = {
+    VAULT_ADDR: `http://${ADDRESS}`,
+    VAULT_TOKEN: 'root',
+    TF_VAR_quorate_environment: 'prod',
+    TF_VAR_quorate_endpoint: 'https://vault.example',
+  };
+
+  beforeAll(async () => {
+    lab = Lab.installed('prod-config');
+    const args = ['server', '-dev', '-dev-no-store-token', '-dev-root-token-id=root', `-dev-listen-address=${ADDRESS}`];
+    const engine = execa(await testEngine('2.7.2', 'openbao'), args, { cancelSignal: stop.signal, reject: false });
+    await new Promise((started) => engine.stdout.on('data', (text) => /Root Token/.test(text) && started(text)));
+    await request('DELETE', 'sys/mounts/secret');
+    offerVaultProvider(join(lab.home, '.local/share'));
+    const files = {
+      'cdktf.json': '{ "app": "node --import tsx main.ts" }',
+      'main.ts': MAIN,
+      'configuration.ts': CONFIGURATION,
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(lab.dir, name), text);
+    await lab.deploy(variables);
+    dir = join(lab.dir, 'cdktf.out/stacks/prod-config');
+    base = readFileSync(join(dir, 'cdk.tf.json'), 'utf8');
+  }, 300_000);
+  afterAll(() => {
+    stop.abort();
+    rmSync(dirname(lab.dir), { recursive: true });
+  });
+
+  async function request(method: string, path: string, body = {}): Promise<void> {
+    const options = { method, headers: { 'x-vault-token': 'root' }, body: JSON.stringify(body) };
+    expect((await fetch(`http://${ADDRESS}/v1/${path}`, options)).ok).toBe(true);
+  }
+
+  async function reviews(edit: (resources: Json) => unknown, text = base) {
+    const head = JSON.parse(text);
+    edit(head.resource);
+    writeFileSync(join(dir, 'cdk.tf.json'), JSON.stringify(head));
+    using pair = new OfflinePair(JSON.parse(base), head);
+    const [offline, real] = [await pair.offline(), await reviewIn(dir, variables)];
+    return { offline, real, refusal: refusalOf(offline, real, offline.approval?.configuration)?.join('\n') };
+  }
+
+  test('has only resources whose every argument has a meaning', async () => {
+    const { stdout } = await lab.run('terraform', ['providers', 'schema', '-json'], { cwd: dir });
+    const schemas = Object.values<Json>(JSON.parse(stdout).provider_schemas)[0].resource_schemas;
+    const sources = await execa('grep', [
+      '-rhoP',
+      '(?<!ephemeral\\.)\\bvault_\\w+',
+      'src/constructs',
+      'src/cli',
+      'docs/guides',
+    ]);
+    const types = [...new Set(sources.stdout.split('\n'))].filter((type) => type in schemas);
+    expect(types.length).toBeGreaterThanOrEqual(20);
+    expect(types.filter((type) => !isKnownType(type))).toEqual([]);
+    const argumentsOf = ({ attributes, block_types = {} }: Json): string[] => [
+      ...Object.keys(attributes).filter((name) => attributes[name].optional || attributes[name].required),
+      ...Object.keys({ ...block_types, ...attributes.tune?.type[1][1], ...block_types.postgresql?.block.attributes }),
+    ];
+    const unknown = types.flatMap((type) => argumentsOf(schemas[type].block).filter((name) => !meaningOf(type, name)));
+    expect(unknown).toEqual([]);
+  });
+
+  test('a changed description is green and short', async () => {
+    const { offline, real, refusal } = await reviews(({ vault_mount }) =>
+      Object.assign(vault_mount.secret, { description: 'a' }),
+    );
+    expect([real.decision, offline.decision, real.drift, refusal]).toEqual(['changes', 'changes', [], undefined]);
+    expect((await render(real, 'terminal')).split('\n').length).toBeLessThanOrEqual(30);
+  });
+
+  test('administrators are added and removed by name', async () => {
+    const { offline, real, refusal } = await reviews(() => undefined, base.replaceAll('bob', 'carol'));
+    for (const { findings } of [real, offline])
+      expect(findings.map(({ title }) => title)).toEqual(['administrator bob removed', 'administrator carol added']);
+    expect(refusal).toBeUndefined();
+  });
+
+  test('other edits get the same verdict with and without access, and their approval holds', async () => {
+    const { offline, real, refusal } = await reviews((all) => {
+      Object.assign(all.vault_approle_auth_backend_role.machine, {
+        token_period: 3600,
+        token_bound_cidrs: ['10.0.0.0/8'],
+      });
+      all.vault_approle_auth_backend_role.machine.token_policies.push('people');
+      all.vault_approle_auth_backend_role.batch = { backend: 'approle', role_name: 'batch' };
+      all.vault_auth_backend.userpass.tune[0].max_lease_ttl = '800h';
+      all.vault_policy['app-secrets'].policy += '\npath "secret/*" { capabilities = ["read"] }';
+      all.vault_mount.database.type = 'kv';
+      all.vault_pki_secret_backend_crl_config.crl.disable = true;
+      delete all.vault_pki_secret_backend_role.certificate.allow_localhost;
+    });
+    expect(verdictOf(offline)).toEqual(verdictOf(real));
+    expect(new Set(real.findings.map(({ address }) => address))).toEqual(
+      new Set(real.changes.map(({ address }) => address)),
+    );
+    expect(refusal).toBeUndefined();
+  });
+
+  test('drift stops an approved deploy, even in the edited argument', async () => {
+    await request('POST', 'auth/approle/role/app', { token_ttl: 60, token_policies: ['app-secrets'] });
+    const { refusal } = await reviews((all) => {
+      all.vault_approle_auth_backend_role.machine.token_ttl = 7200;
+      all.vault_approle_auth_backend_role.machine.token_policies.push('people');
+    });
+    expect(refusal).toMatch(/does more.*update vault_approle_auth_backend_role.machine: token_policies.*token_ttl/s);
+  });
+});

@@ -1,0 +1,50 @@
+import { afterAll, expect, test } from 'vitest';
+import { ENGINE } from '../../support/labs/engine.js';
+import { PullRequests, visibleLines } from '../../support/review/pull-requests.js';
+import type { Scenario } from './scenario.js';
+
+const STACK = 'stacks/prod.ts';
+
+/** Reviews by the generated workflow, which has no credential and no route to the servers. */
+export function pullRequests(scenario: Scenario): void {
+  let forge: PullRequests;
+  afterAll(() => forge?.stop());
+
+  async function reviewed(decision: string, title: string, ...edit: Parameters<PullRequests['review']>) {
+    forge ??= await PullRequests.of(scenario.team.lab.dir);
+    const result = await forge.review(...edit);
+    const { review, report, comment, hasFailed } = result;
+    expect([review.decision, hasFailed], report).toEqual([decision, decision === 'blocked']);
+    for (const lines of [report.split('\n'), visibleLines(comment)]) {
+      const text = lines.join('\n').replaceAll('\\', '');
+      expect(lines.length, text).toBeLessThanOrEqual(30);
+      expect(text).toContain(title);
+      expect(text).toMatch(/^Assumes that .* is deployed and healthy\.$/m);
+    }
+    return result;
+  }
+
+  test('a pull request that adds an administrator needs approval', () =>
+    reviewed('approval', 'administrator bob added', 'stacks/administrators/prod.txt', 'alice', 'alice\nbob'));
+
+  test('one that removes the backup needs approval', () =>
+    reviewed('approval', 'no more scheduled snapshots are taken', STACK, /^ *snapshots: .*$/m, ''));
+
+  test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${ENGINE.older}'`, "'2.6.2'"));
+
+  test('a patch upgrade needs approval only because no server may fail meanwhile', async () => {
+    const title = `prod: openbao ${ENGINE.older} → ${ENGINE.version}, blue/green`;
+    const { review, report, file } = await reviewed(
+      'approval',
+      title,
+      STACK,
+      `'${ENGINE.older}'`,
+      `'${ENGINE.version}'`,
+    );
+    expect(review.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
+      { code: 'QRV-QUORUM-TOLERANCE' },
+    ]);
+    expect(report).toMatch(/writes pause for about 1 s$/m);
+    scenario.approvedUpgrade = file;
+  });
+}
