@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { ENGINE } from '../support/labs/engine.js';
 import { SERVERS } from '../support/labs/platform.js';
 import { InitStack } from '../support/mistakes/init-stack.js';
 import { Team } from '../support/platforms/hosts/team.js';
@@ -11,7 +10,7 @@ import { lostServer } from './servers/losses.js';
 import { pullRequests } from './servers/pull-requests.js';
 import { reboots } from './servers/reboots.js';
 import { recovery } from './servers/recovery.js';
-import type { Scenario } from './servers/scenario.js';
+import { NEW, OLD, type Scenario } from './servers/scenario.js';
 import { sharing } from './servers/sharing.js';
 import { snapshots } from './servers/snapshots.js';
 import { upgrade } from './servers/upgrade.js';
@@ -23,7 +22,7 @@ describe.runIf(isPossible)('the stack of init --hosts on three servers behind a 
   const scenario = { timeout } as Scenario;
 
   beforeAll(async () => {
-    scenario.team = await Team.start(SERVERS, [ENGINE.older, ENGINE.version]);
+    scenario.team = await Team.start(SERVERS, [OLD, NEW]);
   }, timeout);
   afterAll(() => scenario.team?.stop());
 

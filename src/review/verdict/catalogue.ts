@@ -60,7 +60,6 @@ export const CATALOGUE = {
   'QRV-ENGINE-REPLACED': rule('quorum', 'approval', 'The cluster moves to another engine, and cannot move back.'),
   'QRV-MANUAL-UNSEAL': rule('quorum', 'approval', 'People must unseal nodes that unsealed by themselves.'),
   'QRV-SEAL-CHANGED': rule('security', 'approval', 'Another seal or key protects the root key.'),
-  'QRV-TRUST-CHANGED': rule('security', 'approval', 'Vault or OpenBao trusts another issuer, key, server or identity.'),
   'QRV-NET-WORLD': rule('security', 'approval', 'Ingress is allowed from the whole internet.'),
   'QRV-PUBLIC-STORE': rule('security', 'approval', 'A store is open to the public, or no longer closed to it.'),
   'QRV-IAM-PUBLIC': rule('security', 'approval', 'Everybody may use something: a function, a queue, a key, a role.'),
@@ -87,6 +86,7 @@ export const CATALOGUE = {
   'QRV-IAM-WILDCARD': rule('security', 'approval', 'A policy allows something new by a wildcard.'),
   'QRV-IAM-ATTACHED': rule('security', 'approval', 'Somebody is given a role or a managed policy.'),
   'QRV-IAM-BROADENED': rule('security', 'approval', 'A policy allows more than before.'),
+  'QRV-TRUST-CHANGED': rule('security', 'approval', 'Vault or OpenBao trusts another issuer, key, server or identity.'),
   'QRV-NET-WIDENED': rule('security', 'approval', 'More traffic is let through.'),
   'QRV-FORGOTTEN': rule(
     'destruction',

@@ -1,7 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-import { ENGINE } from '../../support/labs/engine.js';
 import { PullRequests, visibleLines } from '../../support/review/pull-requests.js';
-import type { Scenario } from './scenario.js';
+import { NEW, OLD, type Scenario } from './scenario.js';
 
 const STACK = 'stacks/prod.ts';
 
@@ -30,17 +29,11 @@ export function pullRequests(scenario: Scenario): void {
   test('one that removes the backup needs approval', () =>
     reviewed('approval', 'no more scheduled snapshots are taken', STACK, /^ *snapshots: .*$/m, ''));
 
-  test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${ENGINE.older}'`, "'2.6.2'"));
+  test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
 
   test('a patch upgrade needs approval only because no server may fail meanwhile', async () => {
-    const title = `prod: openbao ${ENGINE.older} → ${ENGINE.version}, blue/green`;
-    const { review, report, file } = await reviewed(
-      'approval',
-      title,
-      STACK,
-      `'${ENGINE.older}'`,
-      `'${ENGINE.version}'`,
-    );
+    const title = `prod: openbao ${OLD} → ${NEW}, blue/green`;
+    const { review, report, file } = await reviewed('approval', title, STACK, `'${OLD}'`, `'${NEW}'`);
     expect(review.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
       { code: 'QRV-QUORUM-TOLERANCE' },
     ]);

@@ -1,6 +1,9 @@
 import type { Server } from '../../support/platforms/hosts/servers.js';
 import type { Team } from '../../support/platforms/hosts/team.js';
 
+/** The releases of OpenBao before and after the scenario's patch upgrade. */
+export const [OLD, NEW] = ['2.7.1', '2.7.2'];
+
 /** What the parts of the scenario share. Only `timeout` is set before the tests run. */
 export interface Scenario {
   /** Of one test, in milliseconds. */

@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
 import { rolloutReportSchema } from '../../../src/rollout-report/index.js';
-import { ENGINE } from '../../support/labs/engine.js';
 import { InitStack } from '../../support/mistakes/init-stack.js';
 import { losingNothing, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn } from '../../support/platforms/hosts/jump-host.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
 import { TEAM_DIRECTORY, type Team } from '../../support/platforms/hosts/team.js';
-import { deployResult, journalOf, type Scenario } from './scenario.js';
+import { deployResult, journalOf, NEW, OLD, type Scenario } from './scenario.js';
 
 const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-*-engine.service' | grep . | sort";
 /** The files of all nodes, without those that a running node writes by itself. */
@@ -45,9 +44,9 @@ export function upgrade(scenario: Scenario): void {
     const [one] = team.servers;
     [old, oldUsers] = [await observe(team), await usersOf(team)];
     await new InitStack(team).backUpBoth();
-    await team.succeeds(team.colleague, 'upgrade', '--to', ENGINE.version, '--no-review');
+    await team.succeeds(team.colleague, 'upgrade', '--to', NEW, '--no-review');
     team.commit('Upgrade prod', team.colleague);
-    expect(team.version).toBe(ENGINE.version);
+    expect(team.version).toBe(NEW);
 
     const collide = async () => {
       await expect
@@ -113,7 +112,7 @@ export function upgrade(scenario: Scenario): void {
 
     team.revert();
     try {
-      expect(team.version).toBe(ENGINE.older);
+      expect(team.version).toBe(OLD);
       const { exitCode, text } = await losingNothing(team, () => team.quorate('deploy', '--auto-approve'));
       expect(text).toContain('QRT-DOWNGRADE');
       expect(exitCode).toBe(1);

@@ -41,7 +41,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
       reader.edit('main.ts', 'app.synth();', `import { S3Backend } from 'cdktf';\n${production}app.synth();`);
       await reader.type('npx tsc');
       const verdict =
-        /NEEDS APPROVAL \S+person: its tokens get the policy people \(and 1 other finding\) · 6 to create/;
+        /NEEDS APPROVAL \S+person: its tokens get the policy people \(and 2 other findings\) · 6 to create/;
       await reader.type('npx quorate exec lab -- npx quorate diff lab-config', verdict, { code: 3 });
 
       await reader.type('npx quorate down lab --yes && find . -name "lab-config.tfstate*" | wc -l', /lab is gone.* 0$/);

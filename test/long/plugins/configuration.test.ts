@@ -151,6 +151,7 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
       expect(text).toContain('inside: 6 created, 0 changed');
       expect(text.match(/QRV-\S+ \S+/g)?.toSorted()).toEqual([
         'QRV-IAM-ATTACHED vault_jwt_auth_backend_role.person:',
+        'QRV-TRUST-CHANGED vault_jwt_auth_backend.oidc:',
         'QRV-VALUE-UNKNOWN vault_generic_endpoint.oidc_issuer:',
       ]);
     });

@@ -31,7 +31,7 @@ export function gitIn(cwd: string, ...args: string[]): string {
 export function lockPackages(dir: string, quorate: string, workspaces: readonly string[] = []): void {
   const manifestOf = (path: string) => JSON.parse(readFileSync(join(dir, path, 'package.json'), 'utf8'));
   const outside = [quorate, ...['cdktf', 'constructs', 'tsx'].map((name) => join(CHECKOUT, 'node_modules', name))];
-  const links = outside.map((path) => join(relative(dir, '/'), path));
+  const links = outside.map((path) => relative(dir, path));
   const devDependencies = Object.fromEntries(links.map((path) => [manifestOf(path).name, `file:${path}`]));
   const manifest = { ...manifestOf('.'), devDependencies };
   const packages = [...links, ...workspaces.map((name) => `packages/${name}`)].flatMap((resolved) => {

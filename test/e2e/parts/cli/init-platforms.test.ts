@@ -52,7 +52,7 @@ test.each(Object.entries(VALUES))(
     const { dir, stderr, typeErrors, synthesize } = await initialized('--platform', name);
     expect(await typeErrors()).toBe('');
     expect(stderr.includes('@cdktf/provider-aws')).toBe(name === 'aws');
-    expect(existsSync(path.join(dir, '.github'))).toBe(name === 'aws');
+    expect(existsSync(path.join(dir, '.github/workflows/quorate.yml'))).toBe(true);
     const blanks = Object.keys(values).join(', ');
     expect((await synthesize()).all).toContain(
       `Error: ${blanks ? `Fill in ${blanks} in stacks` : 'Put the public PGP key'}`,

@@ -1,5 +1,6 @@
 // A CDKTF app in one package of a monorepo, with variables, a library of its own, and another output directory.
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -23,7 +24,7 @@ app.synth();`;
 const WORKSPACES = ['infra', 'settings'];
 
 const lab = Lab.installed('prod');
-const repository = join(dirname(lab.dir), 'repository');
+const repository = join(mkdtempSync(join(tmpdir(), 'monorepo-')), 'repository');
 const cwd = join(repository, 'packages/infra');
 const installed = join(lab.dir, 'node_modules/quorate');
 const variables = { npm_config_offline: 'true' };
@@ -35,7 +36,10 @@ function write(files: Record<string, string>): void {
   }
 }
 const quorate = (line: string) => lab.quorate(line.split(' '), { cwd, variables });
-const install = () => lab.run('npm', ['ci', '--ignore-scripts'], { cwd: repository, variables });
+async function install(): Promise<void> {
+  const { exitCode, text } = await lab.run('npm', ['ci', '--ignore-scripts'], { cwd: repository, variables });
+  expect(exitCode, text).toBe(0);
+}
 async function review(line: string): Promise<Review> {
   const { stdout, text } = await quorate(`review --against HEAD --format json ${line}`);
   expect(stdout, text).not.toBe('');
@@ -56,12 +60,14 @@ beforeAll(async () => {
     'named.tfvars': 'c = "named"\nd = "named"\n',
   });
   lockPackages(repository, installed, WORKSPACES);
-  expect(await install()).toMatchObject({ exitCode: 0 });
+  await install();
   for (const line of ['init', 'remote add origin git@gitlab.example:infra.git', 'add --all', 'commit --message Add'])
     gitIn(repository, ...line.split(' '));
 }, 120_000);
 afterEach(() => gitIn(repository, 'stash', '--include-untracked'));
-afterAll(() => rmSync(dirname(lab.dir), { recursive: true }));
+afterAll(() => {
+  for (const dir of [lab.dir, repository]) rmSync(dirname(dir), { recursive: true });
+});
 
 const VARIABLES = '--var-file named.tfvars --var d=option';
 const STATE = '.quorate/prod/plain.tfstate';
@@ -126,6 +132,6 @@ test('another Quorate in the lock file is compared with the one that the base ha
   const manifest = join(newer, 'dist/assets/assets.json');
   writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(/(agent\.cjs": ")\w{8}/, '$100000000'));
   lockPackages(repository, newer, WORKSPACES);
-  expect(await install()).toMatchObject({ exitCode: 0 });
+  await install();
   expect((await review('--stack prod')).headline).toMatch(/^a new image with the same engine · 3 machines replaced/);
 });
