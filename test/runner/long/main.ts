@@ -51,13 +51,15 @@ async function run(suites: readonly SuiteStatus[]): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupt.abort());
   const secondsLeft = () => (interrupt.signal.aborted ? -1 : (options.budget ?? Infinity) - process.uptime());
   const problems: string[] = [];
+  let hasRunTests = false;
 
   const postponed = await runWithin(suites, secondsLeft, async (suite) => {
     const reasonAtStart = reasonNotToRecord(suite, changedAtStart);
     announce(suite, `starts (${suites.indexOf(suite) + 1} of ${suites.length})`, reasonAtStart);
     const filter = options.title ? [`--testNamePattern=${options.title}`] : [];
-    const { outcome, seconds, failures } = await runSuite(suite, filter, interrupt.signal);
+    const { outcome, seconds, passed, failures } = await runSuite(suite, filter, interrupt.signal);
     if (interrupt.signal.aborted) return;
+    hasRunTests ||= passed > 0 || outcome === 'failed';
     const reason = reasonAtStart ?? reasonNotToRecord(suite, changedSince(ROOT, commit));
     const at = new Date().toISOString().replace(/\.\d+/, '');
     if (!reason) recordResult(RESULTS, IDS, suite.id, outcome, { commit, seconds, at });
@@ -66,6 +68,7 @@ async function run(suites: readonly SuiteStatus[]): Promise<void> {
     if (outcome === 'skipped' && !options.title) problems.push(`${suite.name} skipped tests, so it has not passed.`);
   });
 
+  if (options.title && !hasRunTests) problems.push(`No test has a title that matches "${options.title}".`);
   if (problems.length > 0)
     await runTool('tsx', ['test/runner/prerequisites.ts', 'long'], { env: { QUORATE_TEST_ALL: '1' } });
   print(['', ...problems, renderStatus(readStatus())].join('\n'));

@@ -11,6 +11,8 @@ import type { Suite } from './shards.js';
 interface SuiteRun {
   readonly outcome: Outcome;
   readonly seconds: number;
+  /** Number of tests. */
+  readonly passed: number;
   /** The failed tests with their errors. */
   readonly failures: string;
 }
@@ -35,5 +37,5 @@ export async function runSuite(suite: Suite, options: readonly string[], cancelS
   const summary = summarize(report, (await vitest).exitCode ?? 1);
   rmSync(dir, { recursive: true });
   const seconds = Math.ceil((performance.now() - started) / 1_000);
-  return { outcome: outcomeOf(summary), seconds, failures: summary.failures };
+  return { outcome: outcomeOf(summary), seconds, passed: summary.passed, failures: summary.failures };
 }
