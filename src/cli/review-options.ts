@@ -28,8 +28,7 @@ export function addVariableOptions(command: Command): Command {
   const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
   const assignment = (value: string, earlier?: readonly string[]) => {
     // Commander would quote the value of an invalid argument, which may be a secret.
-    if (!/^[\w-]+=/.test(value))
-      command.error('error: --var expects NAME=VALUE', { code: 'commander.invalidArgument' });
+    if (!/^[\w-]+=/.test(value)) command.error('error: --var expects NAME=VALUE');
     return collect(value, earlier);
   };
   return command

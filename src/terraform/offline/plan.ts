@@ -3,22 +3,14 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assetsDir } from '../../image/index.js';
-import { assumedSchemaOf, type PlanDocument, type PlanError, parseJson, toPlan } from '../../review/index.js';
-import { STAND_INS, type StandInType } from '../../schema/index.js';
+import { type PlanDocument, type PlanError, parseJson, toPlan } from '../../review/index.js';
+import { STAND_INS } from '../../schema/index.js';
 import { planErrors } from '../diagnostics.js';
 import { privateDir } from '../private-directory.js';
 import { planningFailed, runTerraform, showPlan, terraformBinary } from '../run.js';
 import { RunningProvider } from '../running-provider.js';
 import { isAssigned, variableArguments } from '../variables.js';
-import {
-  isForeign,
-  NO_RESOURCE,
-  offlineConfiguration,
-  RESERVED,
-  type StackConfiguration,
-  stackConfiguration,
-  without,
-} from './configuration.js';
+import { offlineConfiguration, type StackConfiguration, stackConfiguration, without } from './configuration.js';
 import {
   CONFIGURATION_FILE,
   configurationDigest,
@@ -27,7 +19,7 @@ import {
   type Revision,
   readConfiguration,
 } from './revision.js';
-import { expressionsIn } from './templates.js';
+import { asRealPlan, changedNonResources, standInTypes } from './stand-ins.js';
 
 /** What a deploy of the head revision would do to a healthy deploy of the base revision. */
 export interface OfflinePlan {
@@ -139,56 +131,4 @@ async function run({ dir, json, variables }: Prepared, args: readonly string[], 
   const errors = succeeded ? [] : planErrors(output);
   if (!succeeded && errors.length === 0) throw planningFailed(`${terraformBinary()} failed`, output);
   return errors;
-}
-
-function standInTypes(stacks: readonly StackConfiguration[]): Record<string, StandInType> {
-  const blocks = stacks.flatMap(({ resource }) => Object.entries(resource)).filter(([type]) => isForeign(type));
-  const sources = expressionsIn(stacks).join('\n');
-  const types = [...new Set(blocks.map(([type]) => type))].map((type) => {
-    const bodies = blocks.flatMap(([one, named]) => (one === type ? Object.values(named) : []));
-    const names = [...new Set(bodies.flatMap((body) => Object.keys(without(body, RESERVED))))];
-    const lifecycles = JSON.stringify(
-      blocks.flatMap(([, named]) => Object.values(named).map((one) => one['lifecycle'])),
-    );
-    const ignored = JSON.stringify(bodies.map((body) => body['lifecycle'])).match(/(?<=[[,]")[a-z]\w*(?!\w*":)/g) ?? [];
-    const computed = [...new Set(['id', ...ignored, ...attributesRead(type, `${sources}\n${lifecycles}`)])];
-    const assumed = type.startsWith(NO_RESOURCE) ? { replacing: names, sensitive: [] } : assumedSchemaOf(type, names);
-    return [type, { arguments: names, computed: computed.filter((name) => !RESERVED.includes(name)), ...assumed }];
-  });
-  return Object.fromEntries(types);
-}
-
-/** Where an expression passes a whole object on, any name after a dot may be one of its attributes. */
-function attributesRead(type: string, sources: string): string[] {
-  const reference = new RegExp(`(?<![\\w.-])${type}\\.[\\w-]+(?:\\[[^\\]]*\\])?(?:\\.([a-z][a-z0-9_]*))?`, 'g');
-  const names = [...sources.matchAll(reference)].map(([, name]) => name);
-  return names.every((name) => name !== undefined) ? names : (sources.match(/(?<=\.)[a-z][a-z0-9_]*/g) ?? []);
-}
-
-/** Data sources, modules and providers whose arguments differ. A new provider or ephemeral resource changes nothing. */
-function changedNonResources({ resource_changes: changes }: PlanDocument): string[] {
-  return (changes ?? []).flatMap(({ type, name, change: { actions } }) => {
-    if (!type.startsWith(NO_RESOURCE) || actions.join() === 'no-op') return [];
-    const kind = type.slice(NO_RESOURCE.length).replace('_', '.');
-    const isHarmless = kind.startsWith('ephemeral') || (kind === 'provider' && actions.length === 1);
-    return isHarmless ? [] : [`${kind}.${name}`];
-  });
-}
-
-/** Without the stand-ins for what is no resource, the invented attributes, and the drift of the assumed refresh. */
-function asRealPlan(plan: PlanDocument, base: StackConfiguration, head: StackConfiguration): PlanDocument {
-  const resources = (plan.resource_changes ?? []).filter(({ type }) => !type.startsWith(NO_RESOURCE));
-  const changes = resources.map((resource) => {
-    const { type, name, previous_address, change } = resource;
-    if (!isForeign(type)) return resource;
-    const configured = (values: unknown, stack: StackConfiguration, label = name ?? '') => {
-      if (typeof values !== 'object' || values === null) return values;
-      const names = ['id', ...Object.keys(without(stack.resource[type]?.[label] ?? {}, RESERVED))];
-      return Object.fromEntries(Object.entries(values).filter(([attribute]) => names.includes(attribute)));
-    };
-    const before = configured(change.before, base, previous_address?.split(/[.[]/)[1]);
-    const [after, after_unknown] = [change.after, change.after_unknown].map((values) => configured(values, head));
-    return { ...resource, provider_name: null, change: { ...change, before, after, after_unknown } };
-  });
-  return { ...plan, resource_changes: changes, resource_drift: [], planned_values: undefined };
 }

@@ -84,9 +84,10 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
   });
 
   test.each([
-    "clients: ['10.0.0.0/8'], auditDays: 30, volume: { size: 8 }, outboundHttps: true,",
-    "cidr: '10.77.0.0/16',",
-  ])('the offline review of %s is at least as severe as the real plan', async (options) => {
+    ["clients: ['10.0.0.0/8'], auditDays: 30, volume: { size: 8 }, outboundHttps: true,", null],
+    // The provider plans to move the protected load balancer in place. Offline, the worse case is assumed.
+    ["cidr: '10.77.0.0/16',", [expect.stringContaining('aws_lb.balancer would be destroyed and recreated')]],
+  ])('the offline review of %s is at least as severe as the real plan', async (options, refusal) => {
     const configuration = () => JSON.parse(readFileSync(join(account.stack, 'cdk.tf.json'), 'utf8'));
     const [before, edited] = [configuration(), `instanceConnect: true, ...{ ${options} },`];
     changeStack(account.lab, 'instanceConnect: true,', edited);
@@ -104,7 +105,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
     const [real, offline]: [Review, Review] = [JSON.parse(stdout), await pair.offline()];
     expect(real.exit_code, real.headline).toBeGreaterThanOrEqual(3);
     expect(offline.exit_code, `${offline.headline}\n${real.headline}`).toBeGreaterThanOrEqual(real.exit_code);
-    if (real.decision === 'approval') expect(refusalOf(offline, real, offline.approval?.configuration)).toBeNull();
+    expect(refusalOf(offline, real, offline.approval?.configuration)).toEqual(refusal);
   });
 
   test('settings that were changed by hand are set back', async () => {

@@ -126,6 +126,13 @@ test.each([
   expect(await quorate(line)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(message) });
 });
 
+test('a --var without a name is refused, and not quoted', async () => {
+  expect(await quorate('diff plain --var hunter2')).toMatchObject({
+    exitCode: 64,
+    text: 'error: --var expects NAME=VALUE',
+  });
+});
+
 test('another Quorate in the lock file is compared with the one that the base has locked', async () => {
   const newer = join(lab.dir, 'node_modules/newer');
   cpSync(installed, newer, { recursive: true });
