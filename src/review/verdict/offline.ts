@@ -56,7 +56,7 @@ export function offlineFindings({ omitted, unassigned }: Offline, items: readonl
   const hasNewMachines = items.some(({ raw }) => fleetMachine(fleetItem(raw)) !== undefined);
   const foreign = items.filter((item) => !isCertain(item, hasNewMachines)).map(({ raw }) => raw.address);
   return [
-    ...finding(foreign, (list) => say`only its provider knows how ${list} changes`, REAL_PLAN),
+    ...finding(foreign, (list) => say`only a real plan shows what happens to ${list}`, REAL_PLAN),
     ...finding(omitted, (list) => say`cannot tell what the change of ${list} does`, REAL_PLAN),
     ...finding(
       unassigned,
@@ -70,8 +70,8 @@ export function offlineFindings({ omitted, unassigned }: Offline, items: readonl
 function isCertain({ raw, change, paths }: Reviewed, hasNewMachines: boolean): boolean {
   if (/^(?:quorate_|terraform_data$)/.test(raw.type) || isKnownType(raw.type) || change.kind === 'move') return true;
   if (change.kind !== 'replace') return false;
-  if (raw.action_reason === 'replace_by_triggers')
-    return change.attributes.every(({ unknown, path }) => unknown || /^(?:tags|labels)\b/.test(path));
+  const hasSameSettings = change.attributes.every(({ unknown, path }) => unknown || /^(?:tags|labels)\b/.test(path));
+  if (raw.action_reason === 'replace_by_triggers' && hasSameSettings) return true;
   const isOfCluster =
     fleetMachine(fleetItem(raw)) !== undefined || (hasNewMachines && CREATED_ROLES.get(raw.type) === 'attachment');
   return isOfCluster && paths.every(([name]) => ['id', 'ami', 'tags', 'user_data', 'target_id'].includes(String(name)));

@@ -211,7 +211,8 @@ export const PLATFORM_EDITS: readonly Case[] = [
       ['platform.outboundHttps', {}, { outboundHttps: true }, WIDER, BREAK],
       ['platform.reach', {}, { reach: [{ network: '203.0.113.0/24', port: 5432 }] }, WIDER, BREAK],
       ['platform.project', {}, { project: 'project-b' }, UNKNOWN, UNKNOWN],
-      ['platform.diskSize', {}, { diskSize: 200 }, '', 'CAPACITY'],
+      // Without the option, deployed disks keep their size.
+      ['platform.diskSize', { diskSize: 100 }, { diskSize: 200 }, '', 'CAPACITY'],
     ],
   ),
 ];

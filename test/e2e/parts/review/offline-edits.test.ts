@@ -38,13 +38,13 @@ test.each([
   ['AWS', 'platform.region'],
   ['Azure', 'platform.resourceGroup'],
   ['Google Cloud', 'platform.project'],
-])('a patch upgrade on %s is a blue/green change that needs no real plan', async (_, option) => {
+])('an upgrade on %s is a blue/green change that needs no real plan', async (_, option) => {
   const props = PLATFORM_EDITS.find(([one]) => one === option)?.[1];
-  const [before, after] = ['2.7.1', '2.7.2'].map((version) =>
-    clusterStack({ ...props, engine: Engine.openbao(version) }),
+  const [before, after] = ['1.19.0', '1.21.4'].map((version) =>
+    clusterStack({ ...props, engine: Engine.vault(version) }),
   );
   using pair = new OfflinePair(before, after);
   const { decision, headline } = await pair.offline();
-  expect(headline).toMatch(/^openbao 2.7.1 → 2.7.2 · 3 machines replaced, quorum kept: lowest tolerance 1/);
+  expect(headline).toMatch(/^vault 1.19.0 → 1.21.4 · 3 machines replaced, quorum kept: lowest tolerance 1/);
   expect(decision).toBe('changes');
 });
