@@ -82,7 +82,9 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
   const hasCluster = target?.parts.engine !== undefined;
   const version = writesStack && !hasCluster ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
-  const workflow = reviewWorkflow(cwd, target === undefined);
+  // A stack that exists already may take its share holders from anywhere, so its review must not wait for their files.
+  const hasProd = exists('stacks/prod.ts') || (isProject && /['"`]prod['"`]/.test(programOf(cwd)));
+  const workflow = reviewWorkflow(cwd, target === undefined && !hasProd);
   const files = {
     ...(isEmpty && { 'package.json': NEW_PACKAGE.text }),
     ...projectFiles(style, version, target),

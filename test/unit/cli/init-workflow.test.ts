@@ -77,6 +77,17 @@ describe.each([
   });
 });
 
+test.each([
+  { file: 'main.ts', text: "new Network(app, 'network');", isSkipped: true },
+  { file: 'main.ts', text: "new Secrets(app, 'prod');", isSkipped: false },
+  { file: 'stacks/prod.ts', text: 'export class ProdStack {}', isSkipped: false },
+])('with $text in $file, the review is skipped without key files: $isSkipped', async ({ file, text, isSkipped }) => {
+  mkdirSync(path.join(dir, 'stacks'));
+  writeFileSync(path.join(dir, 'cdktf.json'), '{ "app": "node --import tsx main.ts" }');
+  writeFileSync(path.join(dir, file), text);
+  expect((await written('package-lock.json')).includes('hashFiles')).toBe(isSkipped);
+});
+
 describe('in a package of a repository', () => {
   const init = async (remote: string, ...args: string[]) => {
     const project = path.join(dir, 'packages/infra');
