@@ -1,11 +1,10 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { readSpec } from '../../cluster/index.js';
 import { environmentPaths, locationsOf, openStore } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { asClusterHost, isLocal, type LocalHost } from '../../operations/store/local-host.js';
 import type { DataLocations } from '../../operations/store/stack.js';
 import { QuorateError } from '../../schema/index.js';
+import { git } from '../repository.js';
 
 /**
  * Checks that the keys on the local host are neither with the cluster's data nor in Git. A cluster that exists only
@@ -18,7 +17,8 @@ export async function checkLocalKeys(
   local: LocalHost,
   note: CommandIO['note'],
 ): Promise<void> {
-  if (await isTracked(projectDir, `.quorate/${name}/working`)) {
+  // A `.gitignore` has no effect on files that were added before it.
+  if (git(projectDir, ['ls-files', '--', `.quorate/${name}/working`])) {
     note(
       `Warning: Git tracks the keys in .quorate/${name}. Run \`git rm -r --cached .quorate\`. If they were pushed, rotate them as in "When somebody leaves" in the manual.`,
     );
@@ -41,12 +41,4 @@ export async function checkLocalKeys(
   );
   if (asHost && (await readSpec(store)) === undefined) throw problem;
   note(`Warning: ${problem}`);
-}
-
-/** A `.gitignore` has no effect on files that were added before it. False without Git or a repository. */
-function isTracked(cwd: string, path: string): Promise<boolean> {
-  return promisify(execFile)('git', ['ls-files', '--', path], { cwd }).then(
-    ({ stdout }) => stdout !== '',
-    () => false,
-  );
 }
