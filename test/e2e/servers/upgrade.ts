@@ -47,6 +47,9 @@ export function upgrade(scenario: Scenario): void {
     await team.succeeds(team.colleague, 'upgrade', '--to', NEW, '--no-review');
     team.commit('Upgrade prod', team.colleague);
     expect(team.version).toBe(NEW);
+    const { stdout: review } = await team.colleague.quorate(['diff', 'prod']);
+    expect(review).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause for about 1 s$/ms);
+    expect(/^Review of .*?^fingerprint /ms.exec(review)?.[0].split('\n').length, review).toBeLessThanOrEqual(30);
 
     const collide = async () => {
       await expect

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFailed, test, vi } from 'vitest';
 import { createPersonalKey } from '../../../src/custody/index.js';
 import { EngineClient } from '../../../src/engine/index.js';
 import { KEYCLOAK, startKeycloak } from '../../support/configuration/keycloak.js';
@@ -134,6 +134,15 @@ describe.runIf(HAS_VAULT_PROVIDER && KEYCLOAK && browserPath())('the guide "Let 
   async function open(url: string): Promise<Page> {
     const page = await browser.newPage();
     page.context().setDefaultTimeout(90_000);
+    const requests: string[] = [];
+    const record = (address: string, result: unknown) => requests.push(`${address.split('?')[0]}: ${result}`);
+    page.context().on('response', (response) => record(response.url(), response.status()));
+    page.context().on('requestfailed', (request) => record(request.url(), request.failure()?.errorText));
+    onTestFailed(async () => {
+      const windows = page.context().pages();
+      const texts = await Promise.all(windows.map((window) => window.textContent('body').catch(String)));
+      process.stderr.write(`${[...requests.slice(-30), ...texts].join('\n')}\n`);
+    });
     await page.goto(url);
     return page;
   }
