@@ -12,13 +12,15 @@ import {
   type Review,
   refusalOf,
   render,
+  toPlan,
   toReview,
 } from '../review/index.js';
 import { isRehearsal, LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } from '../schema/index.js';
 import { approval, who } from '../state/index.js';
 import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
-import { configurationDigest } from '../terraform/offline/revision.js';
+import { declarationOf, stackDigest } from '../terraform/offline/digest.js';
+import { readStack } from '../terraform/offline/revision.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import type { VariableOptions } from '../terraform/variables.js';
 import { ask } from './confirm.js';
@@ -208,8 +210,10 @@ async function firstStepsOf(io: CommandIO, name: string, plan: StackPlan): Promi
   ]);
 }
 
-function unapproved({ cwd }: CommandIO, approved: Review, review: Review, { dir }: StackPlan): string | null {
-  const digest = approved.approval?.configuration && configurationDigest({ root: findProjectDir(cwd), dir });
+function unapproved({ cwd }: CommandIO, approved: Review, review: Review, { dir, json }: StackPlan): string | null {
+  const { configuration, variables = [] } = approved.approval ?? {};
+  const root = findProjectDir(cwd);
+  const digest = configuration && stackDigest(root, declarationOf(readStack({ root, dir })), toPlan(json), variables);
   const refusal = refusalOf(approved, review, digest);
   if (refusal === null) return null;
   return `QRT-REVIEW-NOT-APPROVED: ${refusal.join('\n')}\nNothing was applied. Review the new plan and have it approved.`;

@@ -315,6 +315,8 @@ export const approval = z.object({
   masked: z.array(z.object({ what: safeText, digest: z.string().nullable() })),
   /** Digest of the synthesized stack; only in an offline review. */
   configuration: z.string().optional(),
+  /** The variables whose values that digest covers. */
+  variables: z.array(z.string()).optional(),
 });
 export type Approval = z.infer<typeof approval>;
 

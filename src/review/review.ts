@@ -97,7 +97,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const substance = { changes, drift: drift.relevant.map(named), outputs, deferred, actions };
   const approval = {
     ...approvalOf(plan, items, substance, options.approvalKey),
-    ...(offline && { configuration: offline.digest }),
+    ...(offline && { configuration: offline.digest, variables: [...offline.variables] }),
   };
   return {
     schema: REVIEW_SCHEMA,

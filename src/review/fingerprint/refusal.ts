@@ -16,7 +16,7 @@ export function refusalOf(approved: Review, planned: Review, configuration?: str
   if (planned.decision === 'blocked') return [`the plan is blocked: ${planned.headline}`];
   const outdated = whyAgain(approved, planned);
   if (outdated !== null) return [outdated, 'review the plan again, and have that review approved'];
-  const difference = approved.approval?.configuration
+  const difference = isOffline(approved)
     ? offlineDifference(approved, planned, configuration)
     : exactDifference(approved, planned);
   if (difference !== null) return difference;
@@ -26,6 +26,10 @@ export function refusalOf(approved: Review, planned: Review, configuration?: str
     'the plan does what was approved, but it was not known then that',
     ...worse.map((finding) => `    ${finding.code} ${withSubject(finding)}`),
   ];
+}
+
+function isOffline({ approval }: Review): boolean {
+  return approval?.configuration !== undefined;
 }
 
 function exactDifference(approved: Review, planned: Review): string[] | null {
@@ -43,7 +47,8 @@ function offlineDifference(approved: Review, planned: Review, configuration: str
   if (approved.decision === 'blocked' || approved.plan.errored)
     return [`the review approves nothing: ${approved.headline}`];
   const excess = excessOver(approved, planned).map((line) => `    ${line}`);
-  if (approved.approval?.configuration !== configuration) return ['the stack has changed since its review', ...excess];
+  if (approved.approval?.configuration !== configuration)
+    return ['the stack, a variable or a file that it reads has changed since its review', ...excess];
   if (excess.length === 0) return null;
   const assumption = `the review assumed that ${approved.plan.base} is deployed and healthy`;
   return [`${assumption}, but the plan does more, because of drift, other variables or undeployed commits:`, ...excess];
@@ -59,8 +64,8 @@ function whyAgain(approved: Review, planned: Review): string | null {
   if (before.rules !== now.rules) {
     return `the approval was given under version ${before.rules} of the rules, and this is version ${now.rules}`;
   }
-  // The digest of an offline review's configuration covers its masked values.
-  if (now.masked.length === 0 || before.configuration !== undefined) return null;
+  // An offline review's digest covers the masked values that it knew.
+  if (now.masked.length === 0 || isOffline(approved)) return null;
   const things = listed(now.masked.map(({ what }) => what));
   if (now.key === null)
     return `without the approval key nobody can tell whether masked values are the approved ones: ${things}`;
@@ -82,8 +87,8 @@ function sections({ added, missing, changed, masked }: PlanDifference): [string,
 
 /** Findings that nobody has decided on: open, more than a note, and not in the approved review in any state. */
 function newFindings(approved: Review, planned: Review): Finding[] {
-  const isOffline = approved.plan.base !== undefined;
-  const key = (finding: Finding) => JSON.stringify([finding.code, isOffline ? nameOf(finding) : finding.address]);
+  const key = (finding: Finding) =>
+    JSON.stringify([finding.code, isOffline(approved) ? nameOf(finding) : finding.address]);
   const known = new Set(approved.findings.map(key));
   return planned.findings.filter(
     (finding) => finding.severity !== 'note' && finding.acknowledged === null && !known.has(key(finding)),

@@ -14,6 +14,8 @@ export interface Offline {
   readonly base: string;
   /** Of the reviewed configuration. */
   readonly digest: string;
+  /** The variables whose values the digest covers. */
+  readonly variables: readonly string[];
   /** What differs between the revisions, and is not in the plan. */
   readonly omitted: readonly string[];
   /** Variables that have a placeholder for lack of a value. */

@@ -11,14 +11,8 @@ import { planningFailed, runTerraform, showPlan, terraformBinary } from '../run.
 import { RunningProvider } from '../running-provider.js';
 import { isAssigned, variableArguments } from '../variables.js';
 import { offlineConfiguration, type StackConfiguration, stackConfiguration, without } from './configuration.js';
-import {
-  CONFIGURATION_FILE,
-  configurationDigest,
-  configurationFilesIn,
-  omittedDifferences,
-  type Revision,
-  readConfiguration,
-} from './revision.js';
+import { declarationOf, stackDigest } from './digest.js';
+import { CONFIGURATION_FILE, configurationFilesIn, omittedDifferences, type Revision, readStack } from './revision.js';
 import { asRealPlan, changedNonResources, standInTypes } from './stand-ins.js';
 
 /** What a deploy of the head revision would do to a healthy deploy of the base revision. */
@@ -30,7 +24,9 @@ export interface OfflinePlan {
   readonly omitted: readonly string[];
   /** Variables that have a placeholder for lack of a value. */
   readonly unassigned: readonly string[];
-  /** Of the head revision's configuration. */
+  /** The variables whose values the digest covers. */
+  readonly variables: readonly string[];
+  /** Of the head revision. */
   readonly digest: string;
   readonly configurations: { readonly before: unknown; readonly after: unknown };
 }
@@ -54,18 +50,29 @@ export async function planOffline(
   head: Revision,
   assignments: readonly string[] = [],
 ): Promise<OfflinePlan> {
-  const configurations = { before: readConfiguration(base.dir), after: readConfiguration(head.dir) };
-  const known = { configurations, omitted: omittedDifferences(base, head), digest: configurationDigest(head) };
-  const before = prepare(base, configurations.before, head.root, assignments);
-  const after = prepare(head, configurations.after, head.root, assignments);
-  if (haveSameInputs(before, after)) return { ...known, plan: EMPTY_PLAN, errors: [], unassigned: [] };
-  const unassigned = Object.entries(configurations.after.variable)
-    .filter(([, variable]) => !('default' in variable || variable['sensitive']))
-    .map(([name]) => name)
-    .filter((name) => !isAssigned(name, head.variableFiles, assignments));
-  const { plan, errors } = await applyAndPlan(before, after);
-  const omitted = [...new Set([...known.omitted, ...changedNonResources(plan)])];
-  return { ...known, plan: asRealPlan(plan, before.stack, after.stack), errors, omitted, unassigned };
+  const [older, newer] = [readStack(base), readStack(head)];
+  const [omitted, declaration] = [omittedDifferences(older, newer), declarationOf(newer)];
+  const before = prepare(base, older.stack, head.root, assignments);
+  const after = prepare(head, newer.stack, head.root, assignments);
+  const isUnchanged = haveSameInputs(before, after);
+  const { plan, errors } = isUnchanged ? { plan: EMPTY_PLAN, errors: [] } : await applyAndPlan(before, after);
+  const visible = Object.entries(isUnchanged ? {} : newer.stack.variable).filter(([, { sensitive }]) => !sensitive);
+  const unassigned = visible
+    .filter(([name, variable]) => !('default' in variable || isAssigned(name, head.variableFiles, assignments)))
+    .map(([name]) => name);
+  // A plan has no ephemeral value, and `quorate exec` sets Quorate's own variables.
+  const variables = visible
+    .filter(([name, { ephemeral }]) => !(ephemeral || name.startsWith('quorate_') || unassigned.includes(name)))
+    .map(([name]) => name);
+  return {
+    plan: asRealPlan(plan, before.stack, after.stack),
+    errors,
+    omitted: [...new Set([...omitted, ...changedNonResources(plan)])],
+    unassigned,
+    variables,
+    digest: stackDigest(head.root, declaration, plan, variables),
+    configurations: { before: older.stack, after: newer.stack },
+  };
 }
 
 /** @param root replaces the revision's own directory in paths, so that they do not differ */

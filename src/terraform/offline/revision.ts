@@ -1,5 +1,4 @@
 // One stack as one revision of the project synthesizes it.
-import { scryptSync } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -19,11 +18,17 @@ export interface Revision {
 
 export const CONFIGURATION_FILE = 'cdk.tf.json';
 
-/** The configuration in a stack's directory; an empty one if the revision has no such stack. */
-export function readConfiguration(dir: string): StackConfiguration {
+/** A stack's directory with the configuration that synthesis has written there. */
+export interface SynthesizedStack extends Pick<Revision, 'root' | 'dir'> {
+  readonly stack: StackConfiguration;
+}
+
+/** The configuration is empty if the revision has no such stack. */
+export function readStack({ root, dir }: Pick<Revision, 'root' | 'dir'>): SynthesizedStack {
   const file = join(dir, CONFIGURATION_FILE);
   const text = existsSync(file) ? readFileSync(file, 'utf8') : '{}';
-  return stackConfiguration.parse(JSON.parse(text, (key, value) => (key === '//' ? undefined : value)));
+  const json: unknown = JSON.parse(text, (key, value) => (key === '//' ? undefined : value));
+  return { root, dir, stack: stackConfiguration.parse(json) };
 }
 
 /** Names of the files in a directory that Terraform reads as configuration. */
@@ -32,10 +37,13 @@ export function configurationFilesIn(dir: string, recursive = false): string[] {
   return names.filter((name) => /\.(?:tf|tofu)(?:\.json)?$/.test(name)).sort();
 }
 
+/** The same with either kind of line ends, which git may convert. */
+export function fileDigest(file: string): string {
+  return hexSha256(withUnixLineEnds(readFileSync(file, 'latin1')));
+}
+
 /** What an offline plan leaves out of a stack, by a name for reviewers. */
-function omittedParts({ root, dir }: Pick<Revision, 'root' | 'dir'>): Record<string, unknown> {
-  const stack = readConfiguration(dir);
-  const digestOf = (file: string) => hexSha256(readFileSync(file, 'utf8').replaceAll('\r\n', '\n'));
+export function omittedParts({ root, dir, stack }: SynthesizedStack): Record<string, unknown> {
   const parts = {
     ...without(stack, Object.keys(stackConfiguration.shape)),
     ...stack.terraform,
@@ -53,36 +61,27 @@ function omittedParts({ root, dir }: Pick<Revision, 'root' | 'dir'>): Record<str
   );
   const ofModules = Object.entries(stack.module).map(([name, { source }]) => {
     const local = resolve(dir, String(source));
-    return [`module.${name}`, configurationFilesIn(local, true).map((file) => digestOf(join(local, file)))];
+    return [`module.${name}`, configurationFilesIn(local, true).map((file) => fileDigest(join(local, file)))];
   });
   const ofFiles = configurationFilesIn(dir)
     .filter((name) => name !== CONFIGURATION_FILE)
-    .map((name) => [name, digestOf(join(dir, name))]);
+    .map((name) => [name, fileDigest(join(dir, name))]);
   const text = JSON.stringify({ ...parts, ...Object.fromEntries([...ofResources, ...ofModules, ...ofFiles]) });
   // A workstation may still have its state in a build directory.
   return JSON.parse(portable(text, root).replace(/"(?:\.\.\/)+(?=\.quorate\/)/g, '"'));
 }
 
 /** The parts that an offline plan leaves out, and in which the revisions differ. */
-export function omittedDifferences(base: Revision, head: Revision): string[] {
+export function omittedDifferences(base: SynthesizedStack, head: SynthesizedStack): string[] {
   const [before, after] = [omittedParts(base), omittedParts(head)];
   const isNew = !existsSync(join(base.dir, CONFIGURATION_FILE));
-  const settings = isNew ? Object.keys(readConfiguration(head.dir).terraform) : [];
+  const settings = isNew ? Object.keys(head.stack.terraform) : [];
   return Object.keys(without({ ...before, ...after }, settings)).filter(
     (name) => !isDeepStrictEqual(before[name], after[name]),
   );
 }
 
-/**
- * Identifies what a stack declares, in any checkout. It is slow to compute, because it is published, and a stack may have
- * a secret in its configuration.
- */
-export function configurationDigest(revision: Pick<Revision, 'root' | 'dir'>): string {
-  const { terraform: _, provider, ...blocks } = readConfiguration(revision.dir);
-  const declared = withUnixLineEnds([blocks, without(provider, [PROVIDER.name]), omittedParts(revision)]);
-  return scryptSync(portable(JSON.stringify(declared), revision.root), 'quorate', 32).toString('hex');
-}
-
-function portable(json: string, root: string): string {
+/** Makes the paths in a JSON text relative to the project. */
+export function portable(json: string, root: string): string {
   return json.replaceAll(JSON.stringify(`${root}/`).slice(0, -1), '"./');
 }

@@ -1,8 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Engine } from '../../../src/constructs/index.js';
 import { type Review, refusalOf } from '../../../src/review/index.js';
+import { runTerraform } from '../../../src/terraform/run.js';
 import { clusterStack, OfflinePair } from '../../support/review/offline-pair.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
@@ -37,11 +38,17 @@ const foreign = ({ team = 'a', bits = 8, region = 'north', size = 1, bucket = 's
 });
 
 test('resources of other providers that do not change are no finding, and no provisioner runs', async () => {
-  const marker = join(await temporaryDir(), 'ran');
+  const dir = await temporaryDir();
+  const marker = join(dir, 'ran');
   const command = `touch ${marker}`;
   const result = await review(foreign({ command }), foreign({ command, team: 'b' }));
   expect(result).toMatchObject({ findings: [], decision: 'changes', counts: { unchanged: 2, outputs: 1 } });
   expect(existsSync(marker)).toBe(false);
+
+  const { provisioner } = foreign({ command }).resource.terraform_data.hook;
+  writeFileSync(join(dir, 'main.tf.json'), JSON.stringify({ resource: { terraform_data: { hook: { provisioner } } } }));
+  await runTerraform(['apply', '-auto-approve'], { dir });
+  expect(existsSync(marker), 'after a real apply').toBe(true);
 });
 
 test.each([
@@ -71,6 +78,6 @@ test('an approval covers neither an undeployed commit, nor a later one, nor an e
   expect(refusalOf(approved, await review(older, head), digest)?.join('\n')).toMatch(
     /does more.*openbao 2.6.2 → 2.7.2/s,
   );
-  expect(refusalOf(approved, approved, 'another')).toEqual(['the stack has changed since its review']);
+  expect(refusalOf(approved, approved, 'another')).toEqual([expect.stringContaining('has changed since its review')]);
   expect(refusalOf({ ...approved, changes: [] }, approved, digest)?.[0]).toContain('does not belong to its changes');
 });

@@ -104,6 +104,32 @@ test('each revision has its own variable files, and an ignored one holds for bot
   expect(gitIn(repository, 'status', '--short')).toBe('M packages/infra/named.tfvars');
 });
 
+test('an approval covers the variables and files that its review has read, except for secrets', async () => {
+  const variable = { policy: {}, size: { default: 1 }, password: { sensitive: true } };
+  const input = [
+    '${var.policy}',
+    '${file("${path.module}/../../../../policy.json")}',
+    '${var.size}',
+    '${var.password}',
+  ];
+  const resource = { terraform_data: Object.fromEntries(input.map((input, n) => [`r${n}`, { input }])) };
+  const stack = `const added = new TerraformStack(app, 'added');
+Object.entries(${JSON.stringify({ variable, resource })}).forEach(([kind, blocks]) => added.addOverride(kind, blocks));`;
+  const [reviewed, other] = ['{"allow":"read"}', '{"allow":"all"}'];
+  write({ 'src/app.ts': APP.replace('app.synth', (end) => `${stack}\n${end}`), 'policy.json': reviewed });
+  write({ 'review.json': JSON.stringify(await review(`--stack added --var policy=${reviewed}`)) });
+  const deploy = (inVariable: string, inFile: string) => {
+    write({ 'policy.json': inFile });
+    return quorate(
+      `deploy added --approved review.json --var size=1 --var password=hunter2 --var policy=${inVariable}`,
+    );
+  };
+  const refused = { exitCode: 4, text: expect.stringContaining('has changed since its review') };
+  expect(await deploy(other, reviewed)).toMatchObject(refused);
+  expect(await deploy(reviewed, other)).toMatchObject(refused);
+  expect(await deploy(reviewed, reviewed)).toMatchObject({ exitCode: 0, text: expect.stringContaining('4 created') });
+});
+
 test("GitLab's job sees an edit in another package, with the fingerprint that a workstation gets", async () => {
   write({ '../settings/index.js': 'module.exports = 5;' });
   const { script } = parse(reviewWorkflow(cwd).text)['quorate-review'];
