@@ -19,17 +19,16 @@ await orEnd(runQuorate(['status', environment]));
 // `npm run up:machines` sets variables that the user's shell does not have, and the stack reads them at every deploy.
 const settings = Object.entries(process.env)
   .filter(([name, value]) => environment === 'lab' && name.startsWith('QUORATE_LAB_') && value)
-  .map(([name, value]) => [`export ${name}=${value}`, 'what this lab is made of, for every command below']);
+  .map(([name, value]) => [`export ${name}=${value}`, 'needed by every command for this lab']);
 const commands = [
   ...settings,
-  [`npx quorate status ${environment} --watch`, 'what it is doing'],
-  [`eval "$(npx quorate env ${environment})"`, 'where it is, for vault and its libraries'],
-  [`export VAULT_TOKEN=$(npx quorate login ${environment})`, 'a token for them'],
   [`npx quorate deploy ${environment}`, 'after a change of stacks/, or to repair'],
   [environment === 'lab' ? 'npm run down' : `npm run down -- ${environment}`, 'remove the lab'],
 ];
 const width = Math.max(...commands.map(([command]) => command.length));
-process.stdout.write(`\nNext:\n${commands.map(([command, what]) => `  ${command.padEnd(width)}  ${what}\n`).join('')}`);
+process.stdout.write(
+  `\nIn this checkout:\n${commands.map(([command, what]) => `  ${command.padEnd(width)}  ${what}\n`).join('')}`,
+);
 
 /** A new lab gets the newest safe release, if its vendor can be reached. The stack's own needs only a package registry. */
 async function chooseEngine() {

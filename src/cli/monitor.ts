@@ -1,18 +1,16 @@
-import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { findProjectDir, writeMonitoring } from '../environment/index.js';
+import { writeMonitoring } from '../environment/index.js';
 import { type CommandIO, processIO, shellWord } from '../lib/index.js';
 import { runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
+import { manualDirOf } from './manual.js';
 
 interface MonitorOptions {
   readonly out: string;
   readonly manual?: string;
   readonly json: boolean;
 }
-
-const INSTALLED = 'node_modules/quorate/docs';
 
 /** `quorate monitor ENV`: writes what Prometheus and Grafana need to watch a cluster. */
 export function monitorCommand(io: CommandIO = processIO): Command {
@@ -30,11 +28,7 @@ export function monitorCommand(io: CommandIO = processIO): Command {
     .action((name: string, { out, manual, json }: MonitorOptions) =>
       runOnDeployed(io, name, async ({ environment }) => {
         const dir = resolve(io.cwd, out);
-        const files = await writeMonitoring(
-          environment,
-          dir,
-          manual ?? (existsSync(resolve(findProjectDir(io.cwd), INSTALLED)) ? INSTALLED : 'docs'),
-        );
+        const files = await writeMonitoring(environment, dir, manual ?? manualDirOf(io.cwd));
         const where = relative(io.cwd, dir) || '.';
         io.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
         if (!json)

@@ -11,6 +11,7 @@ import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
 import { bootstrapRecipe, holdingOf, rootTokenRecipe } from '../keys/recipes.js';
+import { manualDirOf } from '../manual.js';
 
 const configuration = z.object({
   terraform: z.object({ backend: z.record(z.string(), z.object({ path: z.string().optional() })) }),
@@ -53,7 +54,7 @@ export async function firstSteps(
   return [
     ...clientAddresses(spec),
     ...login,
-    '\nBack up (node_modules/quorate/docs/guides/restore.md):',
+    `\nBack up (${manualDirOf(cwd)}/guides/restore.md):`,
     ...backups.map((line) => `  ${line}`),
     ...(isLab || !(isLocal || stateFile) ? [] : sharing(name, isLocal ? 'store' : 'Terraform state')),
   ];

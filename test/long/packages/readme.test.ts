@@ -23,7 +23,10 @@ describe.runIf(HAS_RIG)("the README's blocks, at the last commit", { timeout: 2_
 
   test('a fresh clone deploys a lab, also when the vendor cannot be reached', async () => {
     const offline = { QUORATE_ENGINE_NEWS: '', QUORATE_ENGINE_MIRROR: 'http://127.0.0.1:1' };
-    expect(await user.type(`trap 'npm run down' EXIT\n${up}`, 'clone', offline)).toContain('lab: healthy');
+    const printed = await user.type(`trap 'npm run down' EXIT\n${up}`, 'clone', offline);
+    expect(printed).toContain('lab: healthy');
+    expect(printed.match(/^Next:/gm)).toHaveLength(1);
+    expect(printed).toContain('Back up (docs/guides/restore.md)');
   });
 
   test('a fresh clone passes its tests', async () => {

@@ -49,7 +49,7 @@ test('every page of the manual is linked from another one', () => {
 
 /** The pages that code cites, relative to `docs`: by their path, below `GUIDES`, or as the `guide` of a generated stack. */
 function citationsOf(code: string): string[] {
-  const paths = code.replaceAll(/\$\{GUIDES\}\/|\bguide: '/g, 'docs/guides/');
+  const paths = code.replaceAll(/(?:\$\{GUIDES\}|\}\/guides)\/|\bguide: '/g, 'docs/guides/');
   return paths.match(/(?<=\bdocs\/)[\w/-]+\.md(?:#[\w-]+)?/g) ?? [];
 }
 
@@ -66,7 +66,7 @@ test('every page and heading that messages, alerts, templates and stacks cite ex
   expect(cited.filter(({ page }) => isMissing(page))).toEqual([]);
 });
 
-test.each(['see node_modules/quorate/docs/guides/', `(\${GUIDES}/`, "guide: '"])(
+test.each(['see node_modules/quorate/docs/guides/', `(\${GUIDES}/`, `(\${manualDirOf(cwd)}/guides/`, "guide: '"])(
   'a missing page or heading is detected after %s',
   (prefix) => {
     const code = ['gone.md', 'restore.md#gone', 'restore.md#snapshots'].map((page) => `${prefix}${page}.`).join('\n');
