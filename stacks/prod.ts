@@ -4,7 +4,7 @@ import { Custody, Engine, HaCluster, Platform, Snapshots } from 'quorate';
 
 const REGION = 'eu-west-1';
 
-/** Production: five nodes in three zones, unsealed by a key of KMS. Any zone and one node more may be lost. */
+/** Production: five nodes in three zones, with a KMS seal. It survives the loss of one zone, or of two nodes. */
 export class ProdStack extends TerraformStack {
   /** @param recipients armored public keys of those who hold the shares */
   constructor(scope: Construct, id: string, recipients: readonly string[]) {

@@ -50,7 +50,7 @@ export function alerts(environment: string, releases: ReleaseData = shippedRelea
   ];
 }
 
-const REPAIRS = 'README.md#troubleshooting';
+const REPAIRS = 'troubleshooting.md#find-the-fix';
 
 function quorumAlerts(environment: string): Alert[] {
   const { of, up } = selectors(environment);

@@ -29,7 +29,7 @@ export interface ProdParts {
 const LOCAL_BACKEND = [
   'LocalBackend',
   `// The state is stored alongside the environment's keys, outside git: back that directory up.
-// To operate the cluster as a team, see node_modules/quorate/docs/guides/store-and-state.md.
+// To operate the cluster as a team, see node_modules/quorate/docs/guides/team.md.
 new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });`,
 ] as const;
 

@@ -99,8 +99,9 @@ export class Reader {
     const npm = 'npm_config_prefer_offline=true npm_config_progress=false npm_config_audit=false';
     writeFileSync(path.join(this.home, 'session'), `export PATH=${bin}:$PATH GNUPGHOME=${bin} ${npm}\n`);
     this.#left = linesOf('getting-started');
+    await pack(this.home);
     await this.next();
-    await pack(this.dir);
+    await this.next();
     await this.next(/package\.json/);
     await this.next(/added \d+ packages/);
     await this.next(/quorate deploy lab/);

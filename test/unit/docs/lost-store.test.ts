@@ -4,7 +4,7 @@ import { missingStore, outdatedStore } from '../../../src/state/index.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
 
 test.each([
-  ['store-and-state', 'If the store is lost'],
+  ['store-and-state', 'Restore a snapshot to new machines'],
   ['restore', 'Without the store, or after a destroy'],
 ])('the guide %s verifies the shares before it stops a node', (page, heading) => {
   const text = readFileSync(new URL(`../../../docs/guides/${page}.md`, import.meta.url), 'utf8');
