@@ -23,6 +23,7 @@ import { declarationOf, stackDigest } from '../terraform/offline/digest.js';
 import { readStack } from '../terraform/offline/revision.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import type { VariableOptions } from '../terraform/variables.js';
+import { isCi } from './ci.js';
 import { ask } from './confirm.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';
@@ -30,15 +31,6 @@ import { lockingReleases } from './engine/lock.js';
 import { EXIT, printError, runCommand, withExitCodes } from './exit.js';
 import { addVariableOptions, detailsOption, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';
-
-/**
- * Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all.
- */
-const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
-
-function isCi({ env }: Pick<CommandIO, 'env'>): boolean {
-  return CI_VARIABLES.some((variable) => !/^(|0|false)$/i.test(env[variable] ?? ''));
-}
 
 interface Options extends VariableOptions {
   readonly autoApprove: boolean;

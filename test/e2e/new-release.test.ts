@@ -83,6 +83,7 @@ describe('a project made from the archive, and a release that the package has ne
     mirror.asked.length = 0;
     for (const { exitCode, text } of [
       await quorate(`deploy ${lab} --auto-approve`, { CI: 'true' }),
+      await quorate(`adopt ${lab} --in-place`, { CI: 'true' }),
       await quorate(`diff ${lab}`),
       await project.run('node', ['--import', 'tsx', 'main.ts'], asCdktf),
     ]) {
@@ -104,6 +105,12 @@ describe('a project made from the archive, and a release that the package has ne
       `The nearest releases are ${OLD}.`,
       '  in stacks/lab.ts:13',
     ]);
+  });
+
+  test('a takeover locks the release before it looks for servers', async () => {
+    const { text } = await quorate(`adopt ${lab} --in-place --plan`);
+    rmSync(lockFile);
+    expect(text).toMatch(/is now in quorate\.lock\.json.*needs Platform\.hosts/s);
   });
 
   test('the first deploy locks the release for all architectures', async () => {

@@ -15,9 +15,11 @@ import type { Preparation } from '../../operations/job/job.js';
 import { type ForeseenStep, foresee, runOperation } from '../../operations/job/run.js';
 import { type Host, IN_PLACE, QuorateError } from '../../schema/index.js';
 import { configurationOf } from '../../terraform/synthesis.js';
+import { isCi } from '../ci.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, deployed, renderSteps, runDayTwo } from '../day-two.js';
 import { deployAsStep } from '../deploy.js';
+import { lockingReleases } from '../engine/lock.js';
 import { serversIn } from '../host-logins.js';
 import type { ShareInput } from '../unseal/read-share.js';
 import { afterLeaving, afterTakeover } from './last-lines.js';
@@ -47,10 +49,15 @@ interface Stack {
   readonly first: Host;
 }
 
-/** Synthesizes the stack. @throws QuorateError `QRT-ADOPT` unless its nodes run on their servers' own addresses */
+/**
+ * Synthesizes the stack, and locks its release as a deploy does.
+ *
+ * @throws QuorateError `QRT-ADOPT` unless its nodes run on their servers' own addresses
+ */
 export async function readStack(io: CommandIO, name: string): Promise<Stack> {
   io.note(`reading the stack of ${name} …`);
-  const configuration = await configurationOf(io.cwd, name, io);
+  const synthesize = () => configurationOf(io.cwd, name, io);
+  const configuration = await (isCi(io) ? synthesize() : lockingReleases(io, synthesize));
   const servers = serversIn(configuration);
   const first = servers[0]?.host;
   if (first !== undefined) return { configuration, servers, first };

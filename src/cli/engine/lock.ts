@@ -1,4 +1,4 @@
-// Records releases in the project's lock: for `engine add`, `upgrade` and `deploy`, and no other command.
+// Records releases in the project's lock: for `engine add`, `upgrade`, `deploy` and `adopt`, and no other command.
 import {
   type AcquireEvent,
   type AcquireOptions,
