@@ -26,6 +26,9 @@ const FACTORIES: Readonly<Record<string, string>> = {
   gcpckms: 'gcpCkms',
 };
 
+/** Takes the place of a managed identity, which a node cannot use. */
+const APPLICATION_ID = 'APPLICATION-ID';
+
 /**
  * @returns undefined if no server runs one
  * @throws QuorateError `QRT-ADOPT` when the servers differ in release, seal or listener
@@ -78,6 +81,7 @@ function sealLines({ installation: { engine, seal: type }, seal: { options, secr
   const props = camelCased({
     key_id: kms_key_id,
     ...others,
+    ...(type === 'azurekeyvault' && secret === undefined && { client_id: APPLICATION_ID }),
     environment: environment?.toUpperCase(),
     ...(hasCredentials && { credentials_id: '1' }),
   });
@@ -93,7 +97,11 @@ function sealLines({ installation: { engine, seal: type }, seal: { options, secr
 function credentialsTodo({ installation: { seal: type }, seal }: Discovery): string[] {
   const holds = sealNamed(type)?.secret?.holds;
   if (holds === undefined || seal.secret !== undefined || type === 'awskms') return [];
-  return [`store ${holds} for the seal: quorate keys credentials prod --id 1 < FILE`];
+  const application = `in stacks/prod.ts, replace ${APPLICATION_ID} with the ID of an application that may use the seal's key`;
+  return [
+    ...(type === 'azurekeyvault' ? [application] : []),
+    `store ${holds} for the seal: quorate keys credentials prod --id 1 < FILE`,
+  ];
 }
 
 function propsOf({ configuration, response_headers, ...options }: EngineOptions): object {

@@ -134,7 +134,23 @@ export function opensAnywhere(devices: Readonly<Record<string, Pick<AuditDevice,
 
 /** Only Vault says in its health which edition it is. Vault did not before 1.17, and OpenBao begins with 2.0. */
 export function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'enterprise' | 'seal'>): EngineRelease {
-  return { name: enterprise === undefined && !version.startsWith('1.') ? 'openbao' : 'vault', version };
+  return {
+    name: enterprise === undefined && !version.startsWith('1.') ? 'openbao' : 'vault',
+    version: upstreamVersion(version),
+  };
+}
+
+/**
+ * A version without the suffix of its package or build, as in `2.4.1-1.el9` and `2.6.2+hsm`. Prereleases and Enterprise
+ * editions keep theirs, because they are not that release.
+ */
+export function upstreamVersion(version: string): string {
+  return isEnterprise(version) ? version : version.replace(/^(\d+\.\d+\.\d+)(?:-\d|\+).*/, '$1');
+}
+
+/** Older releases show their edition only in their version. */
+export function isEnterprise(version: string): boolean {
+  return /\+(?:ent|prem|pro)/.test(version);
 }
 
 /** How share holders make a root token. Newer releases refuse that by default to callers without a token. */

@@ -6,6 +6,7 @@ import type { Environment } from '../../../environment/index.js';
 import { quotedWord } from '../../../lib/index.js';
 import { MachineRegistry } from '../../../platforms/index.js';
 import { type EngineRelease, type Host, ipOf, type JoinRequest, QuorateError } from '../../../schema/index.js';
+import { upstreamVersion } from '../compatibility.js';
 import { readChain } from '../installation/certificates.js';
 import { installationClient } from '../installation/client.js';
 
@@ -94,10 +95,11 @@ systemctl start --no-block "$unit"`;
     const script = `for path in ${[binary, raftPath, ...configPaths].map(quotedWord).join(' ')}; do
   [ -e "$path" ] || { printf '%s does not exist' "$path"; exit 0; }
 done
-found=$(setpriv $(stat -Lc '--reuid %u --regid %g' ${file}) --clear-groups env -i HOME=/ ${file} version | grep -Eo 'v[0-9][^ ,]*' | head -n 1)
-[ "$found" = ${quotedWord(`v${version}`)} ] || printf '%s has version %s' ${file} "\${found:-unknown}"`;
-    const problem = await this.#run('check', script);
-    if (problem === '') return;
+setpriv $(stat -Lc '--reuid %u --regid %g' ${file}) --clear-groups env -i HOME=/ ${file} version | grep -Eo 'v[0-9][^ ,]*' | head -n 1`;
+    const answer = (await this.#run('check', script)).trim();
+    const isMissing = answer.startsWith('/');
+    if (!isMissing && upstreamVersion(answer.slice(1)) === version) return;
+    const problem = isMissing ? answer : `${binary} has version ${answer || 'unknown'}`;
     throw new QuorateError(
       'QRT-ADOPT',
       `${unit} on ${this.host.address} cannot run this cluster: ${problem}`,

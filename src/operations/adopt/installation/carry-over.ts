@@ -76,10 +76,10 @@ const VARIABLES = /^(VAULT_|BAO_|AWS_|AZURE_|GOOGLE_|GO[A-Z]+$|SSL_CERT_)/;
 
 export function carryOver({ installation, settings, process }: Omit<Discovery, 'seal'>): CarriedOver {
   const ofSeal = sealSources(installation.seal);
-  const { cluster, left } = clusterOf({ settings, process });
+  const { cluster, left } = clusterOf({ installation, settings, process });
   let [options, configuration]: [Tree, Tree] = [{}, {}];
   const rank = ([name]: readonly [string, Setting]) => OPTIONS.findIndex(([attribute]) => attribute.test(name));
-  const latest = new Map(settings.all.map((one) => [one.path.join('.'), one]));
+  const latest = new Map(settings.all.map((one) => [one.path.join('.'), withPlainBoolean(one)]));
   for (const [name, { path, value }] of [...latest].sort((a, b) => rank(a) - rank(b))) {
     if (COVERED.some((covered) => covered.test(`${name}=${value}`)) || name === 'storage.raft.max_entry_size') continue;
     if (path[0] === 'seal' && ofSeal.includes(path[2] ?? '')) continue;
@@ -124,7 +124,14 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
   };
 }
 
-function clusterOf({ settings, process: { env } }: Pick<Discovery, 'settings' | 'process'>) {
+/** Engines accept the `"True"` that Ansible writes. Headers and the options of audit devices are texts. */
+function withPlainBoolean({ path, value }: Setting): Setting {
+  const isText = path[0] === 'audit' || path.includes('custom_response_headers');
+  return { path, value: !isText && /^(true|false)$/i.test(`${value}`) ? `${value}`.toLowerCase() : value };
+}
+
+function clusterOf({ installation: { engine }, settings, process: { env } }: Omit<Discovery, 'seal'>) {
+  const hasStandbyReadsByDefault = engineCapabilities(engine).standbyReads && !settings.get('disable_standby_reads');
   const size = settings.get('storage.raft.max_entry_size');
   const maxEntrySize = entrySize.safeParse(Number(size)).data;
   const variable = (name: string) => env[name] || env[name.toLowerCase()];
@@ -141,6 +148,9 @@ function clusterOf({ settings, process: { env } }: Pick<Discovery, 'settings' | 
   const left = [
     ...(size && !maxEntrySize ? ['storage.raft.max_entry_size: `maxEntrySize` takes 1 to 32 MiB'] : []),
     ...(url && !proxy ? ['HTTPS_PROXY: `proxy` takes http://host:port, without a login'] : []),
+    ...(hasStandbyReadsByDefault
+      ? ['reads on standbys: the leader will answer them, unless you set `standbyReads: true`']
+      : []),
   ];
   return { cluster, left };
 }

@@ -1,8 +1,8 @@
 // Installations that cannot be taken over while they serve, each with the route that works.
 import type { ForeignEngine } from '../../../drivers/index.js';
 import { releaseName, type SealStatus } from '../../../engine/index.js';
-import { QuorateError, sealConfiguration, sealNamed, sealSecretId } from '../../../schema/index.js';
-import { firstObstacle, type Obstacle } from '../compatibility.js';
+import { QuorateError, sealConfiguration, sealNamed, sealSecretId, visible } from '../../../schema/index.js';
+import { firstObstacle, isEnterprise, type Obstacle, upstreamVersion } from '../compatibility.js';
 import { toShamir } from '../keys.js';
 import type { Installation } from './installation.js';
 import type { InstalledSeal } from './seal.js';
@@ -49,7 +49,7 @@ export function settingsObstacle(settings: Settings): Obstacle | null {
     ],
     [
       listener('x_forwarded_for_authorized_addrs') !== undefined &&
-        isTrue(listener('x_forwarded_for_reject_not_present') ?? 'true'),
+        isTrue(listener('x_forwarded_for_reject_not_present')),
       'its listener rejects requests without X-Forwarded-For, and a joining node sends none',
       `Set x_forwarded_for_reject_not_present = false, ${RESTART}`,
     ],
@@ -72,9 +72,14 @@ export function engineObstacle(
 ): Obstacle | null {
   return firstObstacle([
     [
-      enterprise === true || /\+(ent|prem|pro)/.test(version),
+      enterprise === true || isEnterprise(version),
       'it is Vault Enterprise, which Quorate does not run, and whose data a Community node may be unable to read',
       '`quorate rehearse --snapshot FILE` shows whether the Community edition opens a copy. If so, import it on other servers with `quorate adopt ENV --snapshot FILE` (docs/guides/adopt.md). Otherwise copy the secrets to a new cluster through the API.',
+    ],
+    [
+      !/^\d+\.\d+\.\d+$/.test(upstreamVersion(version)),
+      `its version ${visible(version)} is not a published release`,
+      `Install a published release, ${RESTART}`,
     ],
     [migration, 'it is in a seal migration', `Finish that migration. ${AGAIN}`],
     [sealNamed(type) === undefined, `it is sealed by ${type}, which a stack cannot name`, `${toShamir(type)} ${AGAIN}`],

@@ -3,7 +3,9 @@ import { TerraformStack, Testing } from 'cdktf';
 import { expect, test } from 'vitest';
 import { matchOf } from '../../../../src/cli/init/matching-stack.js';
 import { unmatchedUfwRules } from '../../../../src/drivers/index.js';
+import type { SealStatus } from '../../../../src/engine/index.js';
 import * as quorate from '../../../../src/index.js';
+import { releaseOf, upstreamVersion } from '../../../../src/operations/adopt/compatibility.js';
 import type { Discovery } from '../../../../src/operations/adopt/installation/read.js';
 import {
   engineObstacle,
@@ -125,6 +127,56 @@ test.each([
   expect([hosts[1], stack.client_tls?.names]).toEqual([{ tlsCertFile: '/tls/2.pem', apiAddress }, names]);
 });
 
+test('a managed identity of Azure gives a valid stack, and the steps that replace it', async () => {
+  const stanza = 'seal "azurekeyvault" { tenant_id = "t", vault_name = "v", key_name = "k" }';
+  const { todo } = matched(await discovered(1, stanza, { seal: 'azurekeyvault' }));
+  expect(todo.join('\n')).toMatch(/replace APPLICATION-ID.*\nstore .*keys credentials/);
+});
+
+test.each(['2.7.2-1.el9', '2.7.2+hsm'])('version %s gives a stack with its upstream release', async (version) => {
+  const seal = { version, type: 'shamir', migration: false };
+  expect(engineObstacle(undefined, seal)).toBeNull();
+  const engine = releaseOf({ enterprise: undefined, seal: seal as SealStatus });
+  expect(matched(await discovered(1, '', { engine })).stack.engine).toEqual({ name: 'openbao', version: '2.7.2' });
+});
+
+test('reads booleans as Ansible writes them', async () => {
+  const configuration = `disable_clustering = "False"
+disable_cache = "True"
+listener "tcp" {
+  tls_require_and_verify_client_cert = "False"
+  custom_response_headers { "default" = { "X-Internal" = ["True"] } }
+}`;
+  expect(matched(await discovered(1, configuration))).toMatchObject({
+    left: [],
+    stack: {
+      engine_options: {
+        configuration: '{"disable_cache":true}',
+        response_headers: { default: { 'X-Internal': 'True' } },
+      },
+    },
+  });
+});
+
+test.each([
+  ['', ['reads on standbys']],
+  ['disable_standby_reads = true', []],
+  ['disable_standby_reads = false', []],
+])("lists OpenBao's standby reads only if they end: %j", async (configuration, left) => {
+  expect(matched(await discovered(1, configuration, { engine: { name: 'openbao', version: '2.7.2' } })).left).toEqual(
+    left,
+  );
+});
+
+test('refuses a listener only if it is set to require X-Forwarded-For', async () => {
+  const obstacleWith = async (line: string) => {
+    const listener = `listener "tcp" {\nx_forwarded_for_authorized_addrs = "10.0.1.1"\n${line}\n}`;
+    return settingsObstacle((await discovered(1, `storage "raft" {}\n${listener}`)).settings);
+  };
+  expect(await obstacleWith('')).toBeNull();
+  expect((await obstacleWith('x_forwarded_for_reject_not_present = "True"'))?.[0]).toContain('without X-Forwarded-For');
+});
+
 test('lists options in which servers differ, and refuses different releases', async () => {
   const [one, two, other] = await three((n) => discovered(n, n === 3 ? 'log_level = "warn"' : ''));
   expect(matched(one, two, other).left).toEqual(['log_level of 10.0.0.3']);
@@ -142,6 +194,8 @@ test('says why an installation cannot be taken over, and which route works', asy
   expect(engineObstacle(undefined, { ...status, version: '1.15.6+ent' })?.join()).toMatch(
     /Enterprise.*quorate rehearse/,
   );
+  expect(engineObstacle(false, { ...status, version: '1.21.0-rc1' })?.[0]).toContain('is not a published release');
+  expect(upstreamVersion('1.15.6+ent.hsm')).toBe('1.15.6+ent.hsm');
   expect(engineObstacle(false, { ...status, type: 'ocikms' })?.join()).toMatch(/ocikms.*unseal -migrate/);
 });
 
