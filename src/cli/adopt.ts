@@ -18,6 +18,7 @@ import { adoptInPlace, type InPlaceOptions, leaveInPlace, readStack } from './ad
 import { giveShare } from './adopt/secrets.js';
 import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, runCommand, runOrFail } from './exit.js';
+import { rootRevocationRecipe } from './keys/recipes.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
@@ -273,6 +274,6 @@ function renderHandedOver(result: HandedOver): string {
   return [
     render(result),
     ...(machines.length === 0 ? [] : ['These nodes were removed from it and can be stopped:', ...machines]),
-    'Revoke the root token in VAULT_TOKEN: `vault token revoke -self`.',
+    rootRevocationRecipe(),
   ].join('\n');
 }

@@ -77,8 +77,9 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const { withConfiguration } = options;
   const isProject = exists('cdktf.json');
   const suffix = known.type === 'module' ? '.js' : '';
-  const style: ProjectStyle = { suffix, manager, withConfiguration, ...(isProject && pathsOf(cwd)) };
+  const paths = isProject && pathsOf(cwd);
   const target = await targetOf(io, options, manager.run);
+  const style: ProjectStyle = { suffix, manager, withConfiguration, adopts: target?.adopts, ...paths };
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
   const hasCluster = target?.parts.engine !== undefined;
   const version = writesStack && !hasCluster ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;

@@ -23,7 +23,7 @@ export { RENEWAL_TTL, type Renewal, renewalOf, renewedBy } from './roles/renewal
 export { ROLES, type RoleName } from './roles/role.js';
 export { decideInitialization } from './sealed/decide.js';
 export type { CustodyEvent, EntryIn, Intent, NodeView, SealedEntry, ServersView, ShareSet } from './sealed/entry.js';
-export { sealedEntry } from './sealed/entry.js';
+export { ADOPTION, isAdopted, sealedEntry } from './sealed/entry.js';
 export { initialize } from './sealed/initialize.js';
 export { reencrypted } from './sealed/reencrypt.js';
 export { backInForce, generationAt, sharesOf } from './sealed/rekey.js';

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Takeover } from '../support/platforms/hosts/takeover.js';
 import { HAS_RIG } from '../support/stock/rig.js';
@@ -25,5 +27,16 @@ test.runIf(HAS_RIG)(
     const [one, two] = site.servers;
     const fromElsewhere = `VAULT_TOKEN=${site.boundToken} vault list -address=${site.old.url(two)} -ca-cert=${site.old.layout.caFile} app 2>&1 || true`;
     expect(await site.rig.run(one.name, fromElsewhere)).toContain('permission denied');
+
+    const { resource } = JSON.parse(
+      readFileSync(join(site.lab.dir, 'cdktf.out/stacks/prod-config/cdk.tf.json'), 'utf8'),
+    );
+    expect([resource.vault_mount, Object.keys(resource.vault_policy)]).toEqual([undefined, ['administrators']]);
+    expect(await site.succeeds('keys status prod')).toContain('the first root token may still be valid');
+    const revocation = `export VAULT_TOKEN=${site.old.rootToken} VAULT_ADDR=${site.old.url(two)} VAULT_CACERT=${site.old.layout.caFile}
+child=$(vault token create -policy=app -field=token)
+${/printf .*revoke.*/.exec(printed)?.[0]} >/dev/null
+for VAULT_TOKEN in $VAULT_TOKEN $child; do vault token lookup >/dev/null 2>&1 && echo valid || echo revoked; done`;
+    expect(await site.rig.run(one.name, revocation)).toBe('revoked\nvalid');
   },
 );

@@ -1,6 +1,7 @@
 import type { InPlaceRecord, OldInstallation } from '../../cluster/index.js';
 import { quotedWord } from '../../lib/index.js';
 import { OUTDATED_DATA } from '../../operations/adopt/in-place/old-server.js';
+import { rootRevocationRecipe } from '../keys/recipes.js';
 
 const distinct = ({ servers }: InPlaceRecord, of: (server: OldInstallation) => string | readonly string[]) => [
   ...new Set(servers.flatMap(of)),
@@ -14,7 +15,7 @@ export function afterTakeover(name: string, record: InPlaceRecord): string[] {
     '\nNow:',
     `  - Switch off what installs, starts, unseals or monitors ${units}: Ansible, Puppet, cron jobs, package upgrades.`,
     `  - Keep certificate renewal and log rotation, but remove their reload of ${units}, which now fails.`,
-    '  - Revoke the root token, and keep its children: printf %s "$VAULT_TOKEN" | vault write auth/token/revoke-orphan token=-',
+    `  - ${rootRevocationRecipe()}`,
     `  - Your shares stay valid. To issue new ones to the stack's holders: npx quorate keys rekey ${name}`,
     `  - See what to back up: npx quorate doctor ${name}`,
     `\nTo go back, until version or seal change: npx quorate adopt ${name} --leave`,

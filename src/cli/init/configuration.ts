@@ -43,6 +43,11 @@ export interface ConfigurationProps {
   readonly environment: string;
   /** User names of the administrators who log in with a password. @default none */
   readonly administrators?: readonly string[];
+  /**
+   * Whether to create the mounts, policies and AppRole of a sample application. In an adopted cluster, these policies would
+   * overwrite those of the same name. @default true
+   */
+  readonly samples?: boolean;
   /** The application gets certificates for \`app.DOMAIN\`. @default 'example.internal' */
   readonly domain?: string;
   /** @default none: \`database/\` is mounted and has no connection */
@@ -75,7 +80,7 @@ export class ConfigurationStack extends TerraformStack {
 
   constructor(scope: Construct, id: string, props: ConfigurationProps) {
     super(scope, id);
-    const { environment, domain = 'example.internal', database, identityProvider, backend } = props;
+    const { environment, samples = true, domain = 'example.internal', database, identityProvider, backend } = props;
     if (backend) backend(this);
     else storeStateWith(this, environment);
     // For write-only arguments.
@@ -88,12 +93,8 @@ export class ConfigurationStack extends TerraformStack {
     // Without a child token, the audit log names the caller. The reference keeps the provider from starting before that check.
     new VaultProvider(this, 'vault').addOverride('skip_child_token', '\${var.quorate_environment != ""}');
 
-    const secrets = this.resource('vault_mount', 'secret', { path: 'secret', type: 'kv', options: { version: '2' } });
-    this.machines([
-      this.policy('app-secrets', { 'secret/data/app/*': ['read'] }),
-      this.certificates(domain),
-      this.database(secrets, database),
-    ]);
+    const secrets = samples ? this.samples(domain, database) : undefined;
+    if (database && !samples) this.database(secrets, database);
     const oidc = this.people(secrets, identityProvider);
     const name = identityProvider?.administrators;
     const group = oidc && name ? { name, backend: oidc } : undefined;
@@ -102,6 +103,17 @@ export class ConfigurationStack extends TerraformStack {
     if (props.github) new GitHubLogin(this, 'github', props.github);
     if (props.gitlab) new GitLabLogin(this, 'gitlab', props.gitlab);
     if (props.kubernetes) new KubernetesLogin(this, 'kubernetes', props.kubernetes);
+  }
+
+  /** The sample application. Returns the mount of its secrets. */
+  private samples(domain: string, database?: Database): TerraformResource {
+    const secrets = this.resource('vault_mount', 'secret', { path: 'secret', type: 'kv', options: { version: '2' } });
+    this.machines([
+      this.policy('app-secrets', { 'secret/data/app/*': ['read'] }),
+      this.certificates(domain),
+      this.database(secrets, database),
+    ]);
+    return secrets;
   }
 
   /** AppRole: the application logs in with its role id and a secret id, which is made outside of Terraform. */
@@ -173,7 +185,7 @@ export class ConfigurationStack extends TerraformStack {
   }
 
   /** A user of the database for each lease. Returns the policy for them. */
-  private database(secrets: TerraformResource, database?: Database): string {
+  private database(secrets: TerraformResource | undefined, database?: Database): string {
     const mount = this.resource('vault_mount', 'database', { path: 'database', type: 'database' });
     if (database) {
       const { address, name, username, role, sslmode = 'verify-full', secretVersion = 1 } = database;
@@ -208,8 +220,8 @@ export class ConfigurationStack extends TerraformStack {
   }
 
   /** OIDC: the members of the groups log in with a browser. Returns the auth method. */
-  private people(secrets: TerraformResource, provider?: IdentityProvider): TerraformResource | undefined {
-    const policy = this.policy('people', PEOPLE);
+  private people(secrets: TerraformResource | undefined, provider?: IdentityProvider): TerraformResource | undefined {
+    const policy = secrets || provider?.group ? this.policy('people', PEOPLE) : undefined;
     if (!provider) return undefined;
     const { issuer, clientId, group, administrators, scopes = [], ca, secretVersion = 1 } = provider;
     const groups = [group, administrators].flatMap((name) => name || []);
@@ -251,10 +263,10 @@ export class ConfigurationStack extends TerraformStack {
   }
 
   /** A value of \`secret/setup/NAME\`, for write-only arguments. It is ephemeral: Terraform stores it nowhere. */
-  private setupSecret(secrets: TerraformResource, name: string, key: string, version: number): string {
+  private setupSecret(secrets: TerraformResource | undefined, name: string, key: string, version: number): string {
     this.addOverride(\`ephemeral.vault_kv_secret_v2.setup_\${name}\`, {
-      mount: secrets.getStringAttribute('path'),
-      mount_id: secrets.getStringAttribute('id'),
+      mount: secrets?.getStringAttribute('path') ?? 'secret',
+      mount_id: secrets?.getStringAttribute('id'),
       name: \`setup/\${name}\`,
       version,
     });

@@ -15,6 +15,8 @@ export interface ProjectStyle {
   readonly stacks?: string;
   /** The directory that it synthesizes into. @default 'cdktf.out' */
   readonly output?: string;
+  /** Whether `prod` takes over a cluster that has its own mounts and policies. @default false */
+  readonly adopts?: boolean | undefined;
 }
 
 /** Lines for .gitignore: files that a deploy writes. `.quorate` holds keys. */
@@ -44,13 +46,13 @@ export const prodLines = ({
 ];
 
 /** The same for the configuration stacks. */
-export const configurationLines = ({ suffix, stacks = './stacks' }: ProjectStyle) => ({
+export const configurationLines = ({ suffix, stacks = './stacks', adopts }: ProjectStyle) => ({
   imported: `import { ConfigurationStack } from '${stacks}/configuration${suffix}';`,
   lab: "new ConfigurationStack(app, 'lab-config', { environment: 'lab' });",
   prodImport: "import { administratorsOf } from 'quorate';",
   prod: `new ConfigurationStack(app, 'prod-config', {
   environment: 'prod',
-  administrators: administratorsOf('prod'),
+  administrators: administratorsOf('prod'),${adopts ? '\n  samples: false,' : ''}
 });`,
 });
 

@@ -22,6 +22,8 @@ export interface TargetOptions {
 interface Target extends Production {
   /** Whether the operator needs a PGP key. @default false */
   readonly generatesKey?: boolean;
+  /** Whether the servers run a Vault or OpenBao that is not Quorate's. @default false */
+  readonly adopts?: boolean;
   /** The end of the output. */
   readonly next: string;
 }
@@ -69,6 +71,7 @@ async function onServers(io: CommandIO, list: string, yes: boolean, run: string)
     parts: { ...parts, threshold, ...(own && !match && { engine: `Engine.${own.name}(${sourceOf(own.version)})` }) },
     files: { ...files, ...match?.files },
     generatesKey: onlyOperator,
+    adopts: match !== undefined,
     next: [...(match?.report ?? []), '\nNext:', ...steps.map((step) => `  ${step}`)].join('\n'),
   };
 }

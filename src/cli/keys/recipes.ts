@@ -74,3 +74,14 @@ export async function hintAtOwnShare(
   const decrypt = `npx quorate keys decrypt ${stackName(process.cwd(), environment.name)}${found.option}`;
   ask(`To use your own share, press Ctrl-C and put \`${decrypt} |\` before this command.\n`);
 }
+
+/**
+ * How to revoke a root token that Quorate did not generate. `vault token revoke` would also revoke its children, which may
+ * be the tokens of applications.
+ *
+ * @param variable the environment variable that holds it
+ */
+export function rootRevocationRecipe(variable = 'VAULT_TOKEN'): string {
+  return `Once no application uses the root token or its leases, revoke it. This keeps the tokens that it has created:
+    printf %s "$${variable}" | vault write auth/token/revoke-orphan token=-`;
+}

@@ -10,7 +10,7 @@ import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import { planStack } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
 import { ownShare } from '../keys/decrypt.js';
-import { type Holding, holdingOf } from '../keys/recipes.js';
+import { type Holding, holdingOf, rootRevocationRecipe } from '../keys/recipes.js';
 import { ownInput, personalShare, pipedShares } from '../unseal/read-share.js';
 import { clientLogin, ownerOf } from './own-token.js';
 import { newPasswords, writePassword } from './passwords.js';
@@ -39,7 +39,8 @@ export async function bootstrap(session: Session, users: readonly string[], sour
   // Nobody should give a share for a cluster that this workstation cannot use.
   await session.client.health();
   const temporary = new TemporaryRoot(session);
-  const exported = env['VAULT_TOKEN'] || env['BAO_TOKEN'];
+  const variable = env['VAULT_TOKEN'] ? 'VAULT_TOKEN' : 'BAO_TOKEN';
+  const exported = env[variable];
   const found = (await temporary.find()) ?? ((await ownerOf(session, exported))?.isRoot ? exported : undefined);
   const holding = await holdingOf(env, environment, spec);
   const share = found ? null : await shareOf(session, holding, source === '-');
@@ -60,7 +61,7 @@ export async function bootstrap(session: Session, users: readonly string[], sour
     throw error;
   }
   // Applications may use children of the caller's own token, which would be revoked with it.
-  if (root === exported) io.note('Your root token is no longer needed: `vault token revoke -self`, then unset it.');
+  if (root === exported) io.note(`${rootRevocationRecipe(variable)}\nThen unset ${variable}.`);
   else await temporary.discard(root).then(() => io.note('The root token is revoked.'));
   await clientLogin(session, ['-no-print', '-'], token);
   io.note(`You are logged in to ${name} as ${users[0]}. Commit ${administratorsFile(name)}.

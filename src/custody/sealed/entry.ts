@@ -128,3 +128,11 @@ export type CustodyEvent =
   /** A failover or `quorate adopt` takes over an existing cluster together with its keys. */
   | { readonly event: 'adopt'; readonly entry: EntryIn<'confirmed'> }
   | { readonly event: 'archive'; readonly reason: string };
+
+/** Prefix of the operation id in the entry of an adopted cluster. */
+export const ADOPTION = 'adopt';
+
+/** Whether the cluster came from outside, so that this environment did not initialize it. */
+export function isAdopted(entry: SealedEntry | undefined): boolean {
+  return entry?.state === 'confirmed' && entry.operation.startsWith(`${ADOPTION}-`);
+}

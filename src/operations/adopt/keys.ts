@@ -1,10 +1,7 @@
 import { addressOf, type ClusterAccess, type ClusterSpec } from '../../cluster/index.js';
-import { type EntryIn, encryptMessage, ensureKeyPair } from '../../custody/index.js';
+import { ADOPTION, type EntryIn, encryptMessage, ensureKeyPair, isAdopted } from '../../custody/index.js';
 import { sealNamed } from '../../schema/index.js';
 import { newOperationId } from '../../state/index.js';
-
-/** Prefix of the operation id in the custody entry of an adopted cluster, which Quorate did not initialize. */
-const KIND = 'adopt';
 
 /** Whether several clusters can use the key of this seal. The key of any other one belongs to its own environment. */
 const isShared = (seal: string) => !!sealNamed(seal)?.plugin;
@@ -27,8 +24,7 @@ interface Context {
 
 /** Whether custody holds the keys of a cluster that was adopted into this environment. */
 export async function hasAdopted({ access }: Pick<Context, 'access'>): Promise<boolean> {
-  const own = await access.sealed.read();
-  return own?.state === 'confirmed' && own.operation.startsWith(`${KIND}-`);
+  return isAdopted(await access.sealed.read());
 }
 
 /**
@@ -66,7 +62,7 @@ export async function keepKeys(
     state: 'confirmed',
     schema: 1,
     cluster: spec.name,
-    operation: newOperationId(KIND),
+    operation: newOperationId(ADOPTION),
     node_id: node,
     seal: type === 'shamir' ? 'shamir' : spec.seal.type,
     kind: type === 'shamir' ? 'unseal' : 'recovery',
@@ -77,6 +73,7 @@ export async function keepKeys(
     intended: now,
     replied: now,
     root_token: null,
+    // Custody has no root token that a deploy would have to revoke.
     root_revoked: now,
     cluster_id,
     confirmed: now,

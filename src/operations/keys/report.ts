@@ -6,7 +6,7 @@ import {
   OpStateStore,
   observe,
 } from '../../cluster/index.js';
-import { readKeyPair, SealedStore } from '../../custody/index.js';
+import { isAdopted, readKeyPair, SealedStore } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { peerSealShares } from './peer-seal.js';
@@ -23,7 +23,7 @@ export interface KeysReport {
   readonly shares: number;
   readonly threshold: number;
   readonly holders: readonly { readonly name: string; readonly fingerprint: string }[];
-  /** ISO 8601; null while the root token may still be valid. */
+  /** ISO 8601; null while the root token may still be valid, which Quorate cannot rule out after an adoption. */
   readonly root_revoked: string | null;
   /** Holders who still have to verify the new shares of a rekey, one name per share; null without new shares. */
   readonly pending: readonly string[] | null;
@@ -55,7 +55,7 @@ export async function readKeys(environment: Environment, spec: ClusterSpec): Pro
       return { ...unknown, seal, kind, generation: 'initial', shares, threshold, holders, former: [] };
     }
     if (entry?.state !== 'confirmed') return null;
-    const { cluster_id, seal, kind, generation, shares, threshold, recipients: holders, root_revoked } = entry;
+    const { cluster_id, seal, kind, generation, shares, threshold, recipients: holders } = entry;
     const pending = entry.pending?.recipients.map(({ name }) => name) ?? null;
     const leader = leaderOf(await observe(access, spec, await new OpStateStore(environment.store).read()));
     const engine = leader && (await access.logins.as('operator', leader.machine.address));
@@ -72,7 +72,7 @@ export async function readKeys(environment: Environment, spec: ClusterSpec): Pro
       seal,
       kind,
       ...shared,
-      root_revoked,
+      root_revoked: isAdopted(entry) ? null : entry.root_revoked,
       encryption_key,
       ...(await peerSealOf(environment, spec)),
     };

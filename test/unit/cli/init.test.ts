@@ -169,6 +169,17 @@ describe('with a stack for what is inside the cluster', () => {
     );
   });
 
+  test.each([
+    [true, 3, ['administrators', 'app-certificates', 'app-database', 'app-secrets', 'people']],
+    [false, 0, ['administrators']],
+  ])('with samples: %s it has %i mounts, and the policies %j', async (samples, mounts, policies) => {
+    const provider = "{ issuer: 'https://login.example', clientId: 'vault', administrators: 'admins' }";
+    expect((await synthesise(`samples: ${samples}, identityProvider: ${provider}`)).stderr).toBe('');
+    const { resource } = JSON.parse(read('out/stacks/prod-config/cdk.tf.json'));
+    expect(Object.keys(resource.vault_mount ?? {})).toHaveLength(mounts);
+    expect(Object.keys(resource.vault_policy)).toEqual(policies);
+  });
+
   test('a password in the address of the database is refused before it is in any file of Terraform', async () => {
     const { stderr } = await synthesise(
       "database: { address: 'vault:pa55word@db:5432', name: 'a', username: 'b', role: 'c' }",
