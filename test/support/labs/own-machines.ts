@@ -170,7 +170,8 @@ export class OwnMachines {
     await this.access.close();
     try {
       // What a failed test has left.
-      await this.lab.quorate(['destroy', this.lab.environment, '--auto-approve']);
+      const { exitCode, text } = await this.lab.quorate(['destroy', this.lab.environment, '--auto-approve']);
+      if (exitCode !== 0) process.stderr.write(`${text}\n`);
       await this.lab.remove();
     } finally {
       this.cloud?.stop();
