@@ -33,6 +33,19 @@ test.runIf(HAS_RIG)(
     );
     expect([resource.vault_mount, Object.keys(resource.vault_policy)]).toEqual([undefined, ['administrators']]);
     expect(await site.succeeds('keys status prod')).toContain('the first root token may still be valid');
+
+    const wayBackWith = async (version: string) => {
+      const script = `file=$(mktemp -p /opt); printf '#!/bin/sh\\necho Vault v${version}' > $file; chmod 755 $file
+mount --bind $file /usr/bin/vault`;
+      await site.rig.run(two.name, script);
+      return await site.type('adopt prod --leave --plan');
+    };
+    expect(await wayBackWith('1.0.0')).toMatchObject({
+      exitCode: 1,
+      text: expect.stringContaining('has version v1.0.0'),
+    });
+    expect(await wayBackWith(`${site.old.engine.version}-1.el9`)).toMatchObject({ exitCode: 0 });
+
     const revocation = `export VAULT_TOKEN=${site.old.rootToken} VAULT_ADDR=${site.old.url(two)} VAULT_CACERT=${site.old.layout.caFile}
 child=$(vault token create -policy=app -field=token)
 ${/printf .*revoke.*/.exec(printed)?.[0]} >/dev/null
