@@ -62,7 +62,7 @@ function renderKeys({
   const names = [...new Set(holders.map(({ name, fingerprint }) => `${name} (${fingerprint})`))];
   return [
     `seal ${seal}; ${shares} ${kind} shares (${generation}), ${threshold} are needed`,
-    `held by ${names.join(', ')}`,
+    `held by ${names.join(', ') || 'the people who had them before the adoption'}`,
     ...(pending === null
       ? []
       : [`${pending.length} new shares wait for ${[...new Set(pending)].join(', ')} to verify them`]),
