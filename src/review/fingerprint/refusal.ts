@@ -29,7 +29,7 @@ export function refusalOf(approved: Review, planned: Review, configuration?: str
 }
 
 function isOffline({ approval }: Review): boolean {
-  return approval?.configuration !== undefined;
+  return Boolean(approval?.configuration);
 }
 
 function exactDifference(approved: Review, planned: Review): string[] | null {

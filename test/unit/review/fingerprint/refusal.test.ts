@@ -55,6 +55,12 @@ describe('applying what was approved', () => {
       expect(refusalOf(plan('first-secret', before), plan('first-secret', now))?.[0]).toContain(message);
     });
 
+    it('is still compared after an empty digest was added, which keeps the fingerprint', () => {
+      const review = plan('first-secret', KEY);
+      const edited = toReview({ ...review, approval: { ...review.approval, configuration: '' } });
+      expect(refusalOf(edited, plan('other-secret', KEY), '')?.join()).toContain('planned with another value');
+    });
+
     it('needs no key for an object that is only destroyed', () => {
       const gone = reviewSynthetic([destroy('aws_db_instance.a', { password: 'old-secret' })]);
       expect(refusalOf(gone, gone)).toBeNull();
