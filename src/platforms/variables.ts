@@ -6,7 +6,7 @@ export const REBUILD_STATE = 'QUORATE_REBUILD_STATE';
 /** Names the environment that may be changed although a newer Quorate has deployed it. */
 export const ALLOW_OLDER = 'QUORATE_ALLOW_OLDER';
 
-/** `1` in the plan of `quorate deploy`, and `0` in that of `quorate destroy`. Unset in a review and under plain Terraform. */
+/** `1` if the plan is that of `quorate deploy`: not of a destroy, nor of a review on another computer. */
 export const DEPLOYING = 'QUORATE_DEPLOYING';
 
 /** Lists, with commas, the machines whose servers the refresh did not find. A plan assumes that they were deleted. */

@@ -24,8 +24,6 @@ export async function refuseEarly(ctx: Context): Promise<boolean> {
   const { prior, config, provider } = ctx;
   // Terraform plans again during the apply. From then on the convergence decides.
   if (typeof config.environment !== 'string' || provider.run.hasApplied) return false;
-  // `quorate destroy` applies no edit of the stack.
-  if (process.env[DEPLOYING] === '0') return false;
   const environment = provider.environment(config.environment);
   // Without a refresh nothing was observed yet. A platform that cannot be asked refuses nothing.
   const current =

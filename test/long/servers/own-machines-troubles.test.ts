@@ -2,8 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OwnMachines } from '../../support/labs/own-machines.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
-const VAULT = { ENGINE: 'vault@1.21.4' };
-const SILENT = { ...VAULT, ASKS: 'no' };
+const SILENT = { ASKS: 'no' };
 
 describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeout: 900_000 }, () => {
   let own: OwnMachines;
@@ -17,12 +16,12 @@ describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeou
   const follower = async () => (await own.lab.status()).nodes.find(({ state }) => state === 'standby')?.id ?? '';
 
   beforeAll(async () => {
-    own = await OwnMachines.start({ kind: 'nspawn' });
+    own = await OwnMachines.start({ kind: 'nspawn', variables: { ENGINE: 'vault@1.21.4' } });
   });
   afterAll(() => own.end());
 
   test('a server that cannot be created costs no other one, whose consoles have shown their keys', async () => {
-    await own.deploy({ ...VAULT, CONSOLE: 'yes', IMAGE: 'no-such-image' }, 1);
+    await own.deploy({ CONSOLE: 'yes', IMAGE: 'no-such-image' }, 1);
     const made = (await own.rig.list()).map(({ name }) => name).sort();
     expect(made).toHaveLength(2);
     await own.deploy(SILENT);
@@ -53,7 +52,7 @@ describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeou
     await own.rig.destroy(own.nameOf(node));
     await expect(own.lab.cdktfDeploy(SILENT)).rejects.toThrow('QRT-SERVER-TWIN');
     await own.quorate(['remove', node, '--lost']);
-    await own.lab.deploy(VAULT);
+    await own.lab.deploy();
     expect(await left()).toEqual([node]);
   });
 
@@ -67,7 +66,7 @@ describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeou
   test('after a power cut of everything no server is replaced, and one command unseals', async () => {
     await own.whileCounting(async () => {
       for (const id of nodes) await own.rig.cutPower(own.nameOf(id));
-      const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: VAULT });
+      const { text } = await own.lab.quorate(['diff', own.lab.environment]);
       expect(text).toContain('as have most members');
       expect(text).not.toContain('rig_server');
       for (const id of nodes) await own.rig.powerOn(own.nameOf(id));

@@ -52,14 +52,6 @@ describe('a plan, after a deploy failed and left the state as it was,', () => {
     },
   );
 
-  test('lets quorate destroy pass with a version that a deploy refuses', async () => {
-    const { plan } = await refreshed(running(THREE, { version: '1.22.0' }));
-    vi.stubEnv('QUORATE_DEPLOYING', '0');
-    expect(await plan(NEW_MACHINES)).toBe('');
-    vi.stubEnv('QUORATE_DEPLOYING', '');
-    expect(await plan(NEW_MACHINES)).toBe('error QRT-DOWNGRADE');
-  });
-
   test('allows the revert of a move to OpenBao while Vault is the leader', async () => {
     const observed = running(THREE, { release: { name: 'openbao', version: '1.21.1' } });
     const { plan } = await refreshed(observed, spec(THREE, { engine: { name: 'openbao', version: '2.4.1' } }));
