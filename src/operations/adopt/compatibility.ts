@@ -22,6 +22,7 @@ import {
 import { canShare, toShamir } from './keys.js';
 import { type MixedView, tokenRefused } from './mixed-cluster.js';
 import { type ForeignPlugin, lackedByImage, neededPlugins, stackEntry } from './plugins.js';
+import { upstreamVersion } from './version.js';
 
 /** What decides whether machines may join a running cluster that Quorate did not create. */
 export interface Candidate {
@@ -138,19 +139,6 @@ export function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'en
     name: enterprise === undefined && !version.startsWith('1.') ? 'openbao' : 'vault',
     version: upstreamVersion(version),
   };
-}
-
-/**
- * A version without the suffix of its package or build, as in `2.4.1-1.el9` and `2.6.2+hsm`. Prereleases and Enterprise
- * editions keep theirs, because they are not that release.
- */
-export function upstreamVersion(version: string): string {
-  return isEnterprise(version) ? version : version.replace(/^(\d+\.\d+\.\d+)(?:-\d|\+).*/, '$1');
-}
-
-/** Older releases show their edition only in their version. */
-export function isEnterprise(version: string): boolean {
-  return /\+(?:ent|prem|pro)/.test(version);
 }
 
 /** How share holders make a root token. Newer releases refuse that by default to callers without a token. */

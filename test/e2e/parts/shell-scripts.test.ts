@@ -51,7 +51,7 @@ import { temporaryDir } from '../../support/state/temporary-dir.js';
 const INTENDED = [
   // The output is meant to become several arguments, or none.
   'SC2046 kill $(jobs -p)',
-  'SC2046 found=$(setpriv $(stat',
+  'SC2046 setpriv $(stat',
   'SC2046 $([ ! -e /dev/tpmrm0 ]',
   'SC2046 set -f; exec env $(test',
   'SC2046 ip address delete $(cat',

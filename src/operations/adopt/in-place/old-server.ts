@@ -6,9 +6,9 @@ import type { Environment } from '../../../environment/index.js';
 import { quotedWord } from '../../../lib/index.js';
 import { MachineRegistry } from '../../../platforms/index.js';
 import { type EngineRelease, type Host, ipOf, type JoinRequest, QuorateError } from '../../../schema/index.js';
-import { upstreamVersion } from '../compatibility.js';
 import { readChain } from '../installation/certificates.js';
 import { installationClient } from '../installation/client.js';
+import { upstreamVersion } from '../version.js';
 
 /** An old installation is reached through SSH, and not at one address. */
 export const THROUGH_SSH = { address: 'SSH', ca: '' };

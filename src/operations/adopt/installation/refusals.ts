@@ -2,8 +2,9 @@
 import type { ForeignEngine } from '../../../drivers/index.js';
 import { releaseName, type SealStatus } from '../../../engine/index.js';
 import { QuorateError, sealConfiguration, sealNamed, sealSecretId, visible } from '../../../schema/index.js';
-import { firstObstacle, isEnterprise, type Obstacle, upstreamVersion } from '../compatibility.js';
+import { firstObstacle, type Obstacle } from '../compatibility.js';
 import { toShamir } from '../keys.js';
+import { isEnterprise, upstreamVersion } from '../version.js';
 import type { Installation } from './installation.js';
 import type { InstalledSeal } from './seal.js';
 import { isTrue, type Settings } from './settings.js';

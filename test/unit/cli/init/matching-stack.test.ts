@@ -5,7 +5,7 @@ import { matchOf } from '../../../../src/cli/init/matching-stack.js';
 import { unmatchedUfwRules } from '../../../../src/drivers/index.js';
 import type { SealStatus } from '../../../../src/engine/index.js';
 import * as quorate from '../../../../src/index.js';
-import { releaseOf, upstreamVersion } from '../../../../src/operations/adopt/compatibility.js';
+import { releaseOf } from '../../../../src/operations/adopt/compatibility.js';
 import type { Discovery } from '../../../../src/operations/adopt/installation/read.js';
 import {
   engineObstacle,
@@ -14,6 +14,7 @@ import {
 } from '../../../../src/operations/adopt/installation/refusals.js';
 import { clientObstacles, memberObstacles, stackObstacles } from '../../../../src/operations/adopt/preflight/rules.js';
 import { plannedStack } from '../../../../src/operations/adopt/preflight/stack.js';
+import { upstreamVersion } from '../../../../src/operations/adopt/version.js';
 import { discovered } from '../../../support/platforms/hosts/discovery.js';
 
 const SECRET = 'canary';
