@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { findProjectDir, originalName } from '../environment/index.js';
-import { type CommandIO, drawsLists, processIO, wrap } from '../lib/index.js';
+import { type CommandIO, drawsLists, isCi, processIO, wrap } from '../lib/index.js';
 import { ALLOW_OLDER, DEPLOYING, REBUILD_STATE } from '../platforms/index.js';
 import {
   githubContext,
@@ -23,7 +23,6 @@ import { declarationOf, stackDigest } from '../terraform/offline/digest.js';
 import { readStack } from '../terraform/offline/revision.js';
 import type { PlanOptions, StackPlan } from '../terraform/stack-plan.js';
 import type { VariableOptions } from '../terraform/variables.js';
-import { isCi } from './ci.js';
 import { ask } from './confirm.js';
 import { isOnThisComputer, newCustodyOf, noteHolders } from './deploy/new-custody.js';
 import { type DeployResult, tell } from './deploy/result.js';

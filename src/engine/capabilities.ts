@@ -25,8 +25,6 @@ const CAPABILITIES = {
   sharesNamed: { vault: '*', openbao: '<2.6.0' },
   /** A namespace can have a seal of its own, which every change of the leader closes. Measured with 2.7.2. */
   sealableNamespaces: { openbao: '>=2.6.0' },
-  /** Standbys answer reads themselves, unless `disable_standby_reads` is set. */
-  standbyReads: { openbao: '>=2.5.0' },
   /** After a restore, standbys keep the old mount table until they are restarted. */
   restartStandbysAfterRestore: { openbao: '*' },
   /**

@@ -33,7 +33,7 @@ export { Serializer, serialized, shared } from './serialize.js';
 export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';
-export { type CommandIO, drawsLists, forJobLog, processIO, REDRAW } from './terminal.js';
+export { type CommandIO, drawsLists, forJobLog, isCi, processIO, REDRAW } from './terminal.js';
 export { terminate, terminateEngine, terminateProcess } from './terminate.js';
 export { withTimeLimit } from './time-limit.js';
 export { keepPassword, passwordAccess, typedPasswords } from './typed-passwords.js';

@@ -1,4 +1,5 @@
 import { visibleAsJson } from '../schema/index.js';
+import { isSet } from './secret-prompt.js';
 import { wrap } from './wrap.js';
 
 /** Moves the cursor home and clears the screen and its scrollback: new text replaces the old one without flicker. */
@@ -53,4 +54,13 @@ export const processIO: CommandIO = {
 /** Whether a live list can be drawn. Some containers report a terminal width of 0, which would wrap every letter. */
 export function drawsLists({ interactive }: Pick<CommandIO, 'interactive'>): boolean {
   return interactive && process.stdout.columns !== 0;
+}
+
+/**
+ * Variables by which CI systems show themselves. Jenkins sets no `CI` in older versions, Azure Pipelines none at all.
+ */
+const CI_VARIABLES = ['CI', 'TF_BUILD', 'JENKINS_URL', 'CODEBUILD_BUILD_ID', 'TEAMCITY_VERSION'];
+
+export function isCi({ env }: Pick<CommandIO, 'env'>): boolean {
+  return CI_VARIABLES.some((variable) => isSet(env[variable]));
 }

@@ -2,7 +2,7 @@ import { type ClusterSpec, type InPlaceRecord, OpStateStore, readSpec } from '..
 import { SealedStore } from '../../custody/index.js';
 import { HostShell } from '../../drivers/index.js';
 import { assertOwnStore, type Environment, environmentOf, findProjectDir } from '../../environment/index.js';
-import { type CommandIO, interruptible } from '../../lib/index.js';
+import { type CommandIO, interruptible, isCi } from '../../lib/index.js';
 import { handOverJob } from '../../operations/adopt/hand-over.js';
 import { handBackJob } from '../../operations/adopt/in-place/hand-back.js';
 import { OldServer, THROUGH_SSH } from '../../operations/adopt/in-place/old-server.js';
@@ -15,7 +15,6 @@ import type { Preparation } from '../../operations/job/job.js';
 import { type ForeseenStep, foresee, runOperation } from '../../operations/job/run.js';
 import { type Host, IN_PLACE, QuorateError } from '../../schema/index.js';
 import { configurationOf } from '../../terraform/synthesis.js';
-import { isCi } from '../ci.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, deployed, renderSteps, runDayTwo } from '../day-two.js';
 import { deployAsStep } from '../deploy.js';

@@ -78,6 +78,8 @@ test('an approval covers neither an undeployed commit, nor a later one, nor an e
   expect(refusalOf(approved, await review(older, head), digest)?.join('\n')).toMatch(
     /does more.*openbao 2.6.2 → 2.7.2/s,
   );
-  expect(refusalOf(approved, approved, 'another')).toEqual([expect.stringContaining('has changed since its review')]);
+  expect(refusalOf(approved, approved, 'another')).toEqual([
+    'the stack, a variable or a file that it reads has changed since its review',
+  ]);
   expect(refusalOf({ ...approved, changes: [] }, approved, digest)?.[0]).toContain('does not belong to its changes');
 });

@@ -131,7 +131,8 @@ function withPlainBoolean({ path, value }: Setting): Setting {
 }
 
 function clusterOf({ installation: { engine }, settings, process: { env } }: Omit<Discovery, 'seal'>) {
-  const hasStandbyReadsByDefault = engineCapabilities(engine).standbyReads && !settings.get('disable_standby_reads');
+  const hasStandbyReadsByDefault =
+    engineCapabilities(engine).standbysAnswerThemselves && !settings.get('disable_standby_reads');
   const size = settings.get('storage.raft.max_entry_size');
   const maxEntrySize = entrySize.safeParse(Number(size)).data;
   const variable = (name: string) => env[name] || env[name.toLowerCase()];
