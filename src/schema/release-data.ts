@@ -1,6 +1,6 @@
 // What is known about the vendors' releases: the file that ships with the package, and what `quorate engine news` keeps.
 import * as z from 'zod';
-import type { EngineName } from '../protocol/index.js';
+import type { EngineName, EngineRelease } from '../protocol/index.js';
 import shipped from './release-data.json' with { type: 'json' };
 
 /** A release that is neither a pre-release nor an Enterprise build. */
@@ -39,3 +39,6 @@ export function shippedReleaseData(): ReleaseData {
 
 /** The newest release of each engine that the tests run. New stacks get that of OpenBao. */
 export const NEWEST_TESTED: Readonly<Record<EngineName, string>> = { vault: '2.0.1', openbao: '2.7.2' };
+
+/** The last Community release of Vault 1, through which older ones are upgraded to Vault 2. */
+export const LAST_OF_VAULT_1: EngineRelease = { name: 'vault', version: '1.21.4' };

@@ -4,10 +4,9 @@ import { promisify } from 'node:util';
 import semver from 'semver';
 import { type AcquireOptions, acquireReleased, isUndelivered, releaseName } from '../../engine/index.js';
 import type { Program } from '../../sandbox/index.js';
-import { type EngineRelease, QuorateError } from '../../schema/index.js';
+import { type EngineRelease, LAST_OF_VAULT_1, QuorateError } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 
-const LAST_OF_VAULT_1: EngineRelease = { name: 'vault', version: '1.21.4' };
 /** OpenBao's guide for migrations begins here. */
 const FORKED: EngineRelease = { name: 'vault', version: '1.14.1' };
 /** The last release that does not record its version. */

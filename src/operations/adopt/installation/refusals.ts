@@ -1,10 +1,17 @@
 // Installations that cannot be taken over while they serve, each with the route that works.
 import type { ForeignEngine } from '../../../drivers/index.js';
 import { releaseName, type SealStatus } from '../../../engine/index.js';
-import { QuorateError, sealConfiguration, sealNamed, sealSecretId, visible } from '../../../schema/index.js';
+import {
+  LAST_OF_VAULT_1,
+  QuorateError,
+  sealConfiguration,
+  sealNamed,
+  sealSecretId,
+  visible,
+} from '../../../schema/index.js';
 import { firstObstacle, type Obstacle } from '../compatibility.js';
 import { toShamir } from '../keys.js';
-import { isEnterprise, upstreamVersion } from '../version.js';
+import { isEnterprise, isTooOld, OLDEST_VAULT, upstreamVersion } from '../version.js';
 import type { Installation } from './installation.js';
 import type { InstalledSeal } from './seal.js';
 import { isTrue, type Settings } from './settings.js';
@@ -41,7 +48,7 @@ export function settingsObstacle(settings: Settings): Obstacle | null {
     [
       settings.storage !== 'raft',
       `its storage is ${settings.storage}, and new nodes can only join Raft storage`,
-      `Move the data to Raft with \`vault operator migrate\`, which needs a maintenance window (docs/guides/adopt.md). One Raft server is enough. ${AGAIN}`,
+      `Move the data to Raft with \`vault operator migrate\`, which needs a maintenance window (docs/guides/adopt.md). One Raft server is enough. If it is a Vault before ${OLDEST_VAULT}, upgrade it first. ${AGAIN}`,
     ],
     [
       isTrue(listener('tls_require_and_verify_client_cert')),
@@ -78,9 +85,19 @@ export function engineObstacle(
       '`quorate rehearse --snapshot FILE` shows whether the Community edition opens a copy. If so, import it on other servers with `quorate adopt ENV --snapshot FILE` (docs/guides/adopt.md). Otherwise copy the secrets to a new cluster through the API.',
     ],
     [
+      version === '',
+      'it reports no version, like an old Vault that is not initialized',
+      `If it has no data, stop and disable its unit. Otherwise join it to its cluster, and unseal it. ${AGAIN}`,
+    ],
+    [
       !/^\d+\.\d+\.\d+$/.test(upstreamVersion(version)),
       `its version ${visible(version)} is not a published release`,
       `Install a published release, ${RESTART}`,
+    ],
+    [
+      isTooOld(version),
+      `it is Vault ${visible(version)}, and Quorate needs APIs of Vault ${OLDEST_VAULT} or newer`,
+      `Upgrade it first, one server at a time and the active node last: \`quorate rehearse --snapshot FILE --to ${releaseName(LAST_OF_VAULT_1)}\` tries that on a copy, and prints the steps. ${AGAIN} Or import a snapshot into a newer release on other servers, with \`quorate adopt ENV --snapshot FILE\` (docs/guides/adopt.md).`,
     ],
     [migration, 'it is in a seal migration', `Finish that migration. ${AGAIN}`],
     [sealNamed(type) === undefined, `it is sealed by ${type}, which a stack cannot name`, `${toShamir(type)} ${AGAIN}`],
