@@ -40,5 +40,11 @@ export function shippedReleaseData(): ReleaseData {
 /** The newest release of each engine that the tests run. New stacks get that of OpenBao. */
 export const NEWEST_TESTED: Readonly<Record<EngineName, string>> = { vault: '2.0.1', openbao: '2.7.2' };
 
+/** The minor releases of which the tests run at least one patch release (docs/testing.md). */
+export const TESTED_MINORS: Readonly<Record<EngineName, readonly string[]>> = {
+  vault: ['1.19', '1.21', '2.0'],
+  openbao: ['2.6', '2.7'],
+};
+
 /** The last Community release of Vault 1, through which older ones are upgraded to Vault 2. */
 export const LAST_OF_VAULT_1: EngineRelease = { name: 'vault', version: '1.21.4' };

@@ -17,20 +17,14 @@ import {
   settingsOf,
   temporaryPaths,
 } from '../../../sandbox/index.js';
-import {
-  commandOf,
-  hasCode,
-  type ImagePlugin,
-  ownArchitecture,
-  QuorateError,
-  reasonOf,
-  SEALS,
-} from '../../../schema/index.js';
+import { commandOf, hasCode, type ImagePlugin, QuorateError, reasonOf } from '../../../schema/index.js';
 import { opensKeyring, readArchive } from '../../../snapshots/index.js';
 import { acquireBinaries } from '../../deploy/bake-image.js';
 import { ForeignCopy } from '../../rehearse/foreign-copy.js';
 import { inspectSnapshot } from '../../rehearse/snapshot.js';
+import type { Obstacle } from '../compatibility.js';
 import { connectFrom } from '../installation/client.js';
+import { assertMaySkip, copyObstacles } from './skipping.js';
 import type { PlannedStack } from './stack.js';
 
 export interface RehearsalRequest {
@@ -50,13 +44,16 @@ export interface RehearsalRequest {
 }
 
 /**
- * Verifies the shares, which works on any workstation, and opens a copy in the sandbox where that is possible.
+ * Verifies the shares, which works on any workstation, and opens a copy in the sandbox where that is possible. For a
+ * release that is not tested, it has to be.
  *
  * @returns lines for the plan
  * @throws QuorateError `QRT-WRONG-SHARE`, `QRT-ADOPT`, or an error of the download of a binary
  */
 export async function rehearseTakeover(request: RehearsalRequest): Promise<string[]> {
   const { stack, leader, shares, progress, signal } = request;
+  const foreseen = copyObstacles(stack, request.secret);
+  assertMaySkip(stack.engine, foreseen);
   const dir = await mkdtemp(join(tmpdir(), 'quorate-takeover-'));
   try {
     const file = join(dir, 'taken.snap');
@@ -69,11 +66,12 @@ export async function rehearseTakeover(request: RehearsalRequest): Promise<strin
     const context = { projectDir: request.project, assets: assetsDir(), progress, signal };
     const { path, plugins = [] } = await acquireBinaries(stack.image, stack.image.architecture, context);
     const skipped =
-      whyNoCopy(request) ?? (await openCopy(request, file, path, await gathered(plugins, dir)).catch(skipOrRefuse));
+      foreseen[0] ?? (await openCopy(request, file, path, await gathered(plugins, dir)).catch(skipOrRefuse));
+    if (skipped) assertMaySkip(stack.engine, [skipped]);
     return [
       ...(stack.seal.type === 'shamir' ? ['The shares decrypt a current snapshot.'] : []),
       skipped
-        ? `Not rehearsed on a copy: ${skipped}. Each node is still verified before it votes.`
+        ? `Not rehearsed on a copy: ${skipped[0]}. Each node is still verified before it votes.`
         : `Rehearsed: an isolated copy of the data is served by the stack's ${releaseName(stack.engine)}, seal and plugins.`,
     ];
   } finally {
@@ -93,13 +91,6 @@ async function assertShares(file: string, shares: readonly string[]): Promise<vo
     'the shares do not unseal this cluster: one is wrong, was given twice, or is from before a rekey',
     'Run the command again with its current unseal keys. Nothing was changed. Restart no server until you have them.',
   );
-}
-
-function whyNoCopy({ stack: { seal, image, proxy }, secret }: RehearsalRequest): string | undefined {
-  if (process.platform !== 'linux' || image.architecture !== ownArchitecture())
-    return `that needs a workstation with Linux on ${image.architecture}`;
-  if (seal.type === 'shamir' || seal.type === 'static') return undefined;
-  return secret && SEALS[seal.type].endpoints && !proxy ? undefined : `only the servers can use the ${seal.type} key`;
 }
 
 /** In one directory, under the names that the catalog has. */
@@ -146,8 +137,8 @@ async function openCopy(request: RehearsalRequest, file: string, path: string, p
 }
 
 /** What this workstation lacks says nothing about the servers. */
-function skipOrRefuse(error: unknown): string {
-  if (hasCode(error, 'QRT-FENCE', 'QRT-DISK-FULL')) return reasonOf(error);
+function skipOrRefuse(error: unknown): Obstacle {
+  if (hasCode(error, 'QRT-FENCE', 'QRT-DISK-FULL')) return [reasonOf(error), error.fix];
   if (!(error instanceof QuorateError && error.cause instanceof NotServing)) throw error;
   throw new QuorateError(
     'QRT-ADOPT',
