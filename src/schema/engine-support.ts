@@ -2,7 +2,7 @@
 
 import type { EngineName, EngineRelease } from '../protocol/index.js';
 import { REHEARSAL_SUFFIX } from '../protocol/index.js';
-import type { EngineNews, ReleaseData, SupportedMinor } from './release-data.js';
+import { type EngineNews, LAST_OF_VAULT_1, type ReleaseData, type SupportedMinor } from './release-data.js';
 
 const TITLES: Readonly<Record<EngineName, string>> = { vault: 'Vault', openbao: 'OpenBao' };
 
@@ -29,9 +29,21 @@ export function supportGap({ name, version }: EngineRelease, data: ReleaseData):
   return { reason: `${title} ${version} has known vulnerabilities`, take: `${title} ${minor.newest}` };
 }
 
-/** The command that closes a release's gap. It leaves the minor version only when it is told to. */
+/** OpenBao's guide for migrations begins here. */
+const FORKED: EngineRelease = { name: 'vault', version: '1.14.1' };
+
+/** The releases that an upgrade passes through. Vault 2 follows 1.21. */
+export function stopsBetween(from: EngineRelease, to: EngineRelease): EngineRelease[] {
+  if (from.name !== 'vault') return [];
+  if (to.name === 'openbao') return isBefore(from.version, FORKED.version, 3) ? [FORKED] : [];
+  const last = LAST_OF_VAULT_1.version;
+  return isBefore(from.version, last, 2) && isBefore(last, to.version, 2) ? [LAST_OF_VAULT_1] : [];
+}
+
+/** The next command that closes a release's gap. It leaves the minor version only when it is told to. */
 export function commandForGap(environment: string, { name, version }: EngineRelease, { take }: SupportGap): string {
-  const target = take.split(' ').at(-1) ?? '';
+  const safe = take.split(' ').at(-1) ?? '';
+  const target = stopsBetween({ name, version }, { name, version: safe })[0]?.version ?? safe;
   const stack = environment.endsWith(REHEARSAL_SUFFIX) ? environment.slice(0, -REHEARSAL_SUFFIX.length) : environment;
   const command = `npx quorate upgrade ${stack}`;
   return minorOf(target) === minorOf(version) ? command : `${command} --to ${name}@${target}`;

@@ -7,16 +7,18 @@ import {
   isBefore,
   minorOf,
   QuorateError,
+  stopsBetween,
   supportedMinorOf,
   supportGap,
 } from '../../schema/index.js';
+import { upgradeSteps } from './steps.js';
 
 /**
  * The release to upgrade to: the one that was asked for, or the newest of the current minor version.
  *
  * @param asked as `name@version`, or a version of the current engine
  * @throws QuorateError `QRT-VERSION-PAIR` for a downgrade or a pair that is known to break; `QRT-UPGRADE` when the minor
- *   version gets no more fixes; the vendor's failure when no newer release is known without it
+ *   version gets no more fixes, with the steps to one that does; the vendor's failure when no newer release is known without it
  */
 export async function chooseRelease(
   { env, note }: Pick<CommandIO, 'env' | 'note'>,
@@ -32,6 +34,9 @@ export async function chooseRelease(
       throw new QuorateError('QRT-VERSION-PAIR', pair.reason, pair.wayRound.replace(' ENV', ` ${environment}`));
     const gap = supportGap(target, await knownReleaseData(env, now));
     if (gap) note(`Warning: ${gap.reason}; ${gap.take} is safe.`);
+    const skipped = stopsBetween(current, target).map(releaseName).join(', ');
+    if (skipped)
+      note(`Warning: this skips ${skipped}. The recommended steps:\n${upgradeSteps(environment, current, target)}`);
     return target;
   }
   const asks = env['QUORATE_ENGINE_NEWS'] !== 'off';
@@ -48,11 +53,11 @@ export async function chooseRelease(
   const news = data[name];
   const minor = supportedMinorOf(current.version, news);
   if (minor === undefined && supportGap(current, data) !== null) {
-    const newest = releaseName({ name, version: news.supported[0].newest });
+    const newest = { name, version: news.supported[0].newest };
     throw new QuorateError(
       'QRT-UPGRADE',
       `${name} ${minorOf(current.version)} gets no more fixes, so none of its releases is safe`,
-      `Read the vendor's upgrade notes, then run \`npx quorate upgrade ${environment} --to ${newest}\`.`,
+      `Read the vendor's upgrade notes, then move to ${releaseName(newest)}:\n${upgradeSteps(environment, current, newest)}`,
     );
   }
   const newer = minor !== undefined && isBefore(current.version, minor.newest, 3) ? minor.newest : null;

@@ -4,11 +4,9 @@ import { promisify } from 'node:util';
 import semver from 'semver';
 import { type AcquireOptions, acquireReleased, isUndelivered, releaseName } from '../../engine/index.js';
 import type { Program } from '../../sandbox/index.js';
-import { type EngineRelease, LAST_OF_VAULT_1, QuorateError } from '../../schema/index.js';
+import { type EngineRelease, QuorateError, stopsBetween } from '../../schema/index.js';
 import { refusal } from './input-files.js';
 
-/** OpenBao's guide for migrations begins here. */
-const FORKED: EngineRelease = { name: 'vault', version: '1.14.1' };
 /** The last release that does not record its version. */
 const LAST_UNRECORDED: EngineRelease = { name: 'vault', version: '1.8.12' };
 
@@ -36,12 +34,6 @@ export function routeOf(from: EngineRelease, to: EngineRelease, via: readonly En
     );
   }
   return route;
-}
-
-function stopsBetween(from: EngineRelease, to: EngineRelease): EngineRelease[] {
-  if (from.name !== 'vault') return [];
-  if (to.name === 'openbao') return semver.lt(from.version, FORKED.version) ? [FORKED] : [];
-  return semver.lt(from.version, '1.21.0') && semver.major(to.version) > 1 ? [LAST_OF_VAULT_1] : [];
 }
 
 /** Asks a program of the user's which release it is. @throws QuorateError `QRT-REHEARSE` */

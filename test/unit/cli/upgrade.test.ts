@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { chooseRelease } from '../../../src/cli/upgrade/choose.js';
 import { withVersion } from '../../../src/cli/upgrade/edit-stack.js';
 import { upgradeCommand } from '../../../src/cli/upgrade.js';
-import { shippedReleaseData } from '../../../src/schema/index.js';
+import { commandForGap, shippedReleaseData } from '../../../src/schema/index.js';
 import { call } from '../../support/cli/called.js';
 import { deployedProject } from '../../support/cli/project.js';
 import { NOBODY } from '../../support/engine/acquire/workspace.js';
@@ -62,6 +62,48 @@ describe('the release that is chosen', () => {
       fix: expect.stringContaining(`npx quorate upgrade prod --to openbao@${newest}`),
     });
     expect(await choose('2.4.4', `v${newest}`)).toEqual({ ...OLD, version: newest });
+  });
+
+  describe('for an old Vault', () => {
+    const latest = `vault@${shippedReleaseData().vault.supported[0].newest}`;
+    const chooseVault = (version: string, asked?: string) =>
+      chooseRelease(
+        { env: { XDG_CACHE_HOME: scratch(), QUORATE_ENGINE_NEWS: 'off' }, note: (line) => void notes.push(line) },
+        { environment: 'prod', current: { name: 'vault', version }, asked },
+      );
+    const stepsFrom = async (version: string) =>
+      ((await chooseVault(version).catch((error) => error.fix)) as string).split('\n');
+    const step = (release: string) =>
+      `Run \`npx quorate upgrade prod --to ${release}\`, then \`npx quorate deploy prod\`.`;
+    const trial = ' It first tries that release on a copy of the data.';
+
+    test('is reached in steps, through the last release of Vault 1', async () => {
+      expect((await stepsFrom('1.12.0')).slice(1)).toEqual([
+        `1. ${step('vault@1.21.4')}${trial}`,
+        `2. ${step(latest)}${trial}`,
+        expect.stringContaining('allowUnknownVersionPair'),
+      ]);
+    });
+
+    test('needs no trial for a pair that may run together', async () => {
+      expect((await stepsFrom('1.19.0'))[1]).toBe(`1. ${step('vault@1.21.4')}`);
+    });
+
+    test('has no step within 1.21', async () => {
+      expect((await stepsFrom('1.21.1'))[1]).toBe(`${step(latest)}${trial}`);
+    });
+
+    test('may skip a step, with a warning', async () => {
+      expect(await chooseVault('1.15.6', '2.0.1')).toEqual({ name: 'vault', version: '2.0.1' });
+      expect(notes.at(-1)).toMatch(/^Warning: this skips vault@1\.21\.4\..*\n1\. .*\n2\. .*--to vault@2\.0\.1/);
+      await chooseVault('1.15.6', '1.21.4');
+      expect(notes.at(-1)).not.toContain('skips');
+    });
+
+    test('is the first step in the advice of status', () => {
+      const gap = { reason: 'it gets no more fixes', take: 'Vault 2.2.2' };
+      expect(commandForGap('prod', { name: 'vault', version: '1.15.6' }, gap)).toMatch(/ --to vault@1\.21\.4$/);
+    });
   });
 
   test.each([
