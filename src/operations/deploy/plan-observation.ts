@@ -20,7 +20,7 @@ import {
   sealableNamespaces,
   specialPlugins,
 } from '../../cluster/index.js';
-import { KnownAuthorities, WorkingStore } from '../../custody/index.js';
+import { KnownAuthorities, SealedStore, WorkingStore } from '../../custody/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities, executableAudit } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import {
@@ -214,6 +214,17 @@ export async function operatorKeyToPlan(environment: Environment): Promise<strin
     return (await knownOperatorKey(environment.working)) ?? undefined;
   } catch (error) {
     if (isDenied(error)) return undefined;
+    throw error;
+  }
+}
+
+/** How many shares are in force, and how many of them are needed; null without a cluster, or if custody may not be read. */
+export async function thresholdToPlan({ store }: Environment, cluster: string) {
+  try {
+    const entry = await new SealedStore(store, cluster).read();
+    return entry?.state === 'confirmed' ? { shares: entry.shares, threshold: entry.threshold } : null;
+  } catch (error) {
+    if (isDenied(error)) return null;
     throw error;
   }
 }

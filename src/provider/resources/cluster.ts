@@ -39,6 +39,7 @@ import { refuseEarly } from '../plan-refusal.js';
 import { refuseLackingPlugins } from '../plugin-plan.js';
 import { isKnownAs, isUnknown } from '../protocol/index.js';
 import { replaceRolling } from '../rolling-replacement.js';
+import { warnOfSealThreshold } from '../seal-threshold.js';
 import { refuseSettings } from '../settings-plan.js';
 import { warnOfMovedReads } from '../standby-reads.js';
 import { refuseProtected } from '../stop-guard.js';
@@ -65,6 +66,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       await warnOfDestroyedUrls(ctx);
     }
     warnOfOtherHolders(ctx, holders);
+    await warnOfSealThreshold(ctx);
     await warnOfMovedReads(ctx);
     await checkFirstDeploy(ctx);
     planUpload(ctx.provider);

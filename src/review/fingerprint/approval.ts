@@ -11,7 +11,7 @@ import { CATALOGUE } from '../verdict/catalogue.js';
 import { nameOf } from './canonical.js';
 
 /** Raise this when a rule reports a finding on other evidence. {@link RULES} covers new findings and severities. */
-const GENERATION = 6;
+const GENERATION = 7;
 
 const JUDGED = Object.entries(CATALOGUE).map(([code, { severity }]) => `${code} ${severity}`);
 

@@ -21,7 +21,22 @@ const changed = (reason: string): Effect => ({ code: 'QRV-SEAL-CHANGED', reason 
 const OTHER_KEY = changed('nodes stay sealed unless this leads to the same key');
 const KEY: Leaf = { judge: always(OTHER_KEY) };
 
-const migration: Judge = ({ before, after }) => {
+/** A plan does not hold the threshold in force, which differs from the stack's after an adoption and until a rekey. */
+function sealKeyHolders(custody: unknown): Effect[] {
+  if (field(custody, 'type') === 'lab') return [];
+  const [threshold, shares] = ['threshold', 'shares'].map((name) => textOf(field(custody, name)));
+  const who =
+    shares === '1' ? 'the stack’s only share holder' : `any ${threshold} of the stack’s ${shares} share holders`;
+  return [
+    {
+      code: 'QRV-KEY-POLICY',
+      reason: `${who} can then decrypt all data, whatever the threshold of the current shares`,
+      detail: 'to keep the threshold that `quorate keys status` shows, set it and its holders in `custody` first',
+    },
+  ];
+}
+
+const migration: Judge = ({ before, after, resource }) => {
   const [from, to] = [before, after].map((seal) => textOf(field(seal, 'type')));
   if (from === to) return null;
   const effect = {
@@ -29,6 +44,7 @@ const migration: Judge = ({ before, after }) => {
     ...changed('the root key is migrated, and older snapshots still need the former seal'),
   };
   if (to === 'static') return [effect, weaker('the key is stored on the disk of every node')];
+  if (to === 'peers') return [effect, ...sealKeyHolders(field(resource.after, 'custody'))];
   if (to !== 'shamir') return [effect];
   return [
     effect,

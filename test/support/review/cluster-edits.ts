@@ -81,6 +81,13 @@ export const CLUSTER_EDITS: readonly Case[] = [
   ['followers.reads', { followers }, { followers: { ...followers, reads: true } }, BREAK, ''],
   ['seal', {}, { seal: Seal.shamir().after(Seal.transit()) }, `${SEAL} MANUAL-UNSEAL`, SEAL],
   ['seal', { seal: Seal.peers() }, { seal: Seal.static() }, `${SEAL} ${WEAKER}`, SEAL],
+  [
+    'seal',
+    { ...pgp(3), seal: Seal.shamir() },
+    { ...pgp(3), seal: Seal.peers() },
+    `${SEAL} ${HOLDERS}`,
+    `${SEAL} MANUAL-UNSEAL`,
+  ],
   ['seal.after', { seal: Seal.shamir() }, { seal: Seal.shamir().after(Seal.static()) }, '', OFF],
   ['seal.address', {}, transit(), SEAL, SEAL],
   ['seal.key_name', transit(), transit({ keyName: 'b' }), SEAL, SEAL],

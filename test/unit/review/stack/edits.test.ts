@@ -68,3 +68,16 @@ test('a new role changes no fingerprint', () => {
   });
   expect(one).toBe(other);
 });
+
+test.each([
+  [1, 1, 'the stack’s only share holder'],
+  [3, 5, 'any 3 of the stack’s 5 share holders'],
+])('a migration to the peer seal says who gets its key: %i of %i', (threshold, shares, who) => {
+  const custody = { type: 'pgp', threshold, shares };
+  const { findings } = reviewSynthetic([
+    cluster({ custody, seal: { type: 'shamir' } }, { custody, seal: { type: 'peers' } }),
+  ]);
+  expect(findings.filter(({ code }) => code === 'QRV-KEY-POLICY')).toMatchObject([
+    { title: `seal: shamir → peers: ${who} can then decrypt all data, whatever the threshold of the current shares` },
+  ]);
+});
