@@ -15,6 +15,8 @@ export interface ApplyView {
   started(address: string, action: string): void;
   finished(address: string, action: string, seconds: number): void;
   failed(address: string, action: string): void;
+  /** The change stopped on purpose. @param awaited see {@link awaitedBy} */
+  waits(address: string, action: string, awaited: string): void;
   /** A progress message of the Quorate provider, with the phase if it is a step of a convergence. */
   progress(line: string, phase?: string): void;
   /** Resolves when everything has been shown. */
@@ -33,6 +35,14 @@ export interface Applied {
   /** Outputs that are not sensitive, by name. */
   readonly outputs: Readonly<Record<string, unknown>>;
   readonly seconds: number;
+}
+
+/** Errors with which a deploy stops on purpose, and what it waits for then. */
+const WAITS = { 'QRT-UNSEAL-NEEDED': 'its share holders', 'QRT-KEYS-WITHOUT-CLUSTER': 'a restore' };
+
+/** What a deploy that ends with this error waits for; undefined if the error is a failure. */
+export function awaitedBy(error: string): string | undefined {
+  return Object.entries(WAITS).find(([code]) => error.includes(code))?.[1];
 }
 
 const hook = z.object({
@@ -88,12 +98,15 @@ export async function applyPlan(
   const errors: string[] = [];
   const log: string[] = [];
   let outputs: Applied['outputs'] = {};
+  // Only the cluster's error tells a wait from a failure, and Terraform prints errors last.
+  const stopped: z.output<typeof hook>[] = [];
   const onLine = (line: string): void => {
     const said = eventOf(line);
     log.push(mask.message(said ? said['@message'] : line));
     if (!said) return;
     const resource = hook.safeParse(said.hook).data;
-    if (resource) show(view, said.type, resource, mask);
+    if (said.type === 'apply_errored' && resource && isCluster(resource.resource.addr)) stopped.push(resource);
+    else if (resource) show(view, said.type, resource, mask);
     const problem = said.type === 'diagnostic' ? diagnostic.safeParse(said.diagnostic).data : undefined;
     if (problem) {
       const text = diagnosticText(problem, mask);
@@ -123,6 +136,7 @@ export async function applyPlan(
   } finally {
     forget();
     progress.close();
+    for (const { resource, action } of stopped) showStop(view, mask.name(resource.addr), action, errors);
     rmSync(scratch, { recursive: true, force: true });
   }
 }
@@ -137,6 +151,19 @@ function show(
   if (type === 'apply_start') view.started(address, action);
   else if (type === 'apply_complete') view.finished(address, action, elapsed_seconds);
   else if (type === 'apply_errored') view.failed(address, action);
+}
+
+/** Whether this is the address of a `quorate_cluster`. */
+export function isCluster(address: string): boolean {
+  return address.split('.').includes('quorate_cluster');
+}
+
+/** Shows a change that did not complete as a wait or as a failure. @param errors those of the whole apply */
+export function showStop(view: ApplyView, address: string, action: string, errors: readonly string[]): void {
+  const own = errors.filter((error) => error.endsWith(`(${address})`)).map(awaitedBy);
+  const [awaited] = own;
+  if (awaited === undefined || own.includes(undefined)) view.failed(address, action);
+  else view.waits(address, action, awaited);
 }
 
 /** Parses an event of Terraform's JSON log; null for the plain lines that Terraform prints before that log begins. */
@@ -192,6 +219,10 @@ export class LinesView implements ApplyView {
 
   failed(address: string, action: string): void {
     this.note(`${DOING[action] ?? action} ${address}: FAILED`);
+  }
+
+  waits(address: string, action: string, awaited: string): void {
+    this.note(`${DOING[action] ?? action} ${address}: waits for ${awaited}`);
   }
 
   progress(line: string): void {

@@ -1,6 +1,6 @@
 import { type CommandIO, drawsLists, wrap } from '../../lib/index.js';
 import type { Review } from '../../review/index.js';
-import type { Applied } from '../../terraform/apply.js';
+import { type Applied, awaitedBy } from '../../terraform/apply.js';
 import { EXIT } from '../exit.js';
 
 /** How a deploy ended. */
@@ -35,7 +35,7 @@ export async function tell(io: CommandIO, json: boolean, deployed: Deployed): Pr
   for (const warning of problems.filter((problem) => !isError(problem))) io.note(`\n${warning}`);
   if (json) io.print(JSON.stringify(reportOf(deployed), null, 2));
   else for (const line of await linesOf(io, deployed)) io.print(wrap(line, io.columns));
-  for (const error of problems.filter(isError)) io.note(`\n${error}`);
+  for (const error of problems.filter(isError)) io.note(`\n${withoutErrorLabel(error)}`);
   if (applied?.succeeded === false && problems.length === 0) io.note(applied.log);
   if (result === 'applied' && !json) for (const line of nextOf(deployed)) io.note(line);
   for (const line of deployed.firstSteps ?? []) io.note(line);
@@ -57,8 +57,10 @@ function reportOf({ name, review, result, applied, outputs }: Deployed) {
   };
 }
 
-/** Errors with which a deploy stops on purpose, and what it waits for then. */
-const WAITS = { 'QRT-UNSEAL-NEEDED': 'its share holders', 'QRT-KEYS-WITHOUT-CLUSTER': 'a restore' };
+/** Terraform can stop an apply only with an error, so it calls a planned wait one, too. */
+function withoutErrorLabel(error: string): string {
+  return awaitedBy(error) ? error.replace(/^Error: /, '') : error;
+}
 
 async function linesOf(
   io: CommandIO,
@@ -68,7 +70,7 @@ async function linesOf(
   if (!applied) return [];
   const after = `after ${applied.seconds.toFixed(1)} s`;
   if (result === 'failed') {
-    const awaited = Object.entries(WAITS).find(([code]) => applied.errors.some((error) => error.includes(code)))?.[1];
+    const awaited = applied.errors.map(awaitedBy).find(Boolean);
     if (awaited) return [`\n${name}: stopped ${after}, and waits for ${awaited}.`];
     const why = applied.interrupted ? 'interrupted' : 'failed';
     return [`\n${name}: ${why} ${after}. Completed steps are kept: deploy again to continue.`];

@@ -1,5 +1,5 @@
 import type { Phase } from '../../cluster/index.js';
-import { type ApplyView, DOING } from '../../terraform/apply.js';
+import { type ApplyView, DOING, isCluster } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
 
 const CREATE = 'create and update resources';
@@ -37,6 +37,8 @@ interface Line {
   readonly title: string;
   readonly since: number;
   readonly failures: string[];
+  /** What the deploy waits for, if it stopped here on purpose. */
+  awaited?: string;
 }
 
 type List = Pick<LiveList, 'start' | 'detail' | 'finish' | 'fail' | 'afterwards' | 'close'>;
@@ -54,7 +56,7 @@ export class PhaseView implements ApplyView {
   ) {}
 
   started(address: string, action: string): void {
-    const converges = address.split('.').includes('quorate_cluster') && action !== 'delete';
+    const converges = isCluster(address) && action !== 'delete';
     // Independent resources overlap. They count for the phase that is running.
     if (converges && !this.isConverging()) this.enter(CHECK);
     else if (!converges && this.running.length === 0) this.enter(action === 'delete' ? DESTROY : CREATE);
@@ -70,6 +72,11 @@ export class PhaseView implements ApplyView {
   failed(address: string, action: string): void {
     this.finished(address, action);
     this.line?.failures.push(`${DOING[action] ?? action} ${address}`);
+  }
+
+  waits(address: string, action: string, awaited: string): void {
+    this.finished(address, action);
+    if (this.line) this.line.awaited = awaited;
   }
 
   progress(line: string, phase = ''): void {
@@ -100,9 +107,10 @@ export class PhaseView implements ApplyView {
 
   private endLine(): void {
     if (this.line === undefined) return;
-    const { title, since, failures } = this.line;
+    const { title, since, failures, awaited } = this.line;
     const seconds = Math.round((performance.now() - since) / 1000);
     if (failures.length > 0) this.list.fail(title, `${title}: could not ${failures.join(', ')}`);
+    else if (awaited) this.list.finish(title, `: stopped, and waits for ${awaited}`);
     else this.list.finish(title, seconds < 1 ? '' : ` (${seconds} s)`);
   }
 }

@@ -42,5 +42,6 @@ test.each([
   ['QRT-UNSEAL-NEEDED', 'its share holders'],
   ['QRT-KEYS-WITHOUT-CLUSTER', 'a restore'],
 ])('a deploy that stops with %s waits for %s, and advises no other deploy', async (code, awaited) => {
-  expect(await endOf([code])).toEqual([WARNING, `lab: stopped after 2.0 s, and waits for ${awaited}.`, code]);
+  const stopped = `lab: stopped after 2.0 s, and waits for ${awaited}.`;
+  expect(await endOf([`Error: ${code}`])).toEqual([WARNING, stopped, code]);
 });

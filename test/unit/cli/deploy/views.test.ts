@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { PhaseView } from '../../../../src/cli/deploy/views.js';
+import { LinesView, showStop } from '../../../../src/terraform/apply.js';
 
 const CLUSTER = 'quorate_cluster.cluster';
 const MACHINES = ['a', 'b', 'c'].map((slot) => `quorate_machine.machines["${slot}"]`);
@@ -10,7 +11,7 @@ async function linesOf(deploy: (view: PhaseView) => void): Promise<string[]> {
   const view = new PhaseView((line) => void lines.push(line), {
     start: () => undefined,
     detail: () => undefined,
-    finish: (title) => void lines.push(`✔ ${title}`),
+    finish: (title, detail) => void lines.push(`✔ ${title}${detail.replace(/^ \(\d+ s\)$/, '')}`),
     fail: (_, why) => void lines.push(`✖ ${why}`),
     afterwards: (work) => void work(),
     close: async () => undefined,
@@ -59,6 +60,30 @@ test('a failure marks its phase, and warnings stay', async () => {
     '  not tried',
     `✖ join and verify nodes: could not update ${CLUSTER}`,
   ]);
+});
+
+const WAIT = `Error: QRT-UNSEAL-NEEDED: b is sealed\n(${CLUSTER})`;
+
+test('a wait for shares is no failure of its phase', async () => {
+  const lines = await linesOf((view) => {
+    view.started(CLUSTER, 'update');
+    view.progress('restart b', 'migrate-seal');
+    showStop(view, CLUSTER, 'update', [WAIT]);
+  });
+  expect(lines).toEqual(['✔ check the cluster', '✔ migrate the seal: stopped, and waits for its share holders']);
+});
+
+test.each([
+  ['waits for its share holders', [WAIT]],
+  ['waits for its share holders', ['Error: denied\n(a.b)', WAIT]],
+  ['FAILED', [`Error: QRT-GATE-FAILED: b\n(${CLUSTER})`]],
+  ['FAILED', [WAIT, `Error: QRT-STORE: b\n(${CLUSTER})`]],
+  ['FAILED', ['Error: QRT-UNSEAL-NEEDED: b is sealed\n(quorate_cluster.other)']],
+  ['FAILED', []],
+])('a log reports a cluster that stopped as "%s" after %j', (words, errors) => {
+  const lines: string[] = [];
+  showStop(new LinesView((line) => void lines.push(line)), CLUSTER, 'update', errors);
+  expect(lines).toEqual([`update ${CLUSTER}: ${words}`]);
 });
 
 test('a phase is done only when all objects of one address are', async () => {
