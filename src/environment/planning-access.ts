@@ -14,7 +14,12 @@ const KEY = 'review/access';
 const custodyState = z.discriminatedUnion('state', [
   z.object({ state: z.literal('none') }),
   z.object({ state: z.enum(['intent', 'reply']), node: z.string() }),
-  z.object({ state: z.enum(['confirmed', 'archived']), clusterId: z.string(), seal: sealType.optional() }),
+  z.object({
+    state: z.enum(['confirmed', 'archived']),
+    clusterId: z.string(),
+    seal: sealType.optional(),
+    hasPlainShares: z.literal(true).optional(),
+  }),
 ]);
 
 const planningAccess = z.object({

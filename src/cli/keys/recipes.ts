@@ -12,6 +12,8 @@ export interface Holding {
   readonly threshold: number;
   /** The private key of one of them, if `quorate init` generated it on this workstation. */
   readonly keyFile: string | undefined;
+  /** Whether they keep the shares from before an adoption, so that there is nothing to export. @default false */
+  readonly hasPlainShares?: boolean;
 }
 
 /** Reads the store, because the stack may specify other holders until a rekey is finished. */
@@ -19,12 +21,22 @@ export async function holdingOf(env: CommandIO['env'], { store }: Environment, s
   const entry = await new SealedStore(store, spec.name).read();
   if (entry?.state !== 'confirmed' && entry?.state !== 'reply')
     return { holders: spec.custody.shares, threshold: spec.custody.threshold, keyFile: undefined };
-  return { holders: entry.shares, threshold: entry.threshold, keyFile: personalKeyFile(env, entry.recipients) };
+  const { shares: holders, threshold, recipients, messages } = entry;
+  return { holders, threshold, keyFile: personalKeyFile(env, recipients), hasPlainShares: messages.length === 0 };
+}
+
+function plainSharesRecipe(command: string, { holders, threshold }: Holding): readonly string[] {
+  return [
+    `${threshold} of the ${holders} holders run this, and enter their share from before the adoption:`,
+    `\`${command}\``,
+  ];
 }
 
 /** How the holders of an environment generate a root token, one step per line. */
-export function rootTokenRecipe(name: string, { holders, threshold, keyFile }: Holding): readonly string[] {
+export function rootTokenRecipe(name: string, holding: Holding): readonly string[] {
+  const { holders, threshold, keyFile } = holding;
   const root = `npx quorate keys root ${name}`;
+  if (holding.hasPlainShares) return plainSharesRecipe(root, holding);
   const own = `npx quorate keys decrypt ${name} | ${root}`;
   const withGpg = `gpg --decrypt shares/share-1-*.pgp | ${root}`;
   const exported = `\`npx quorate keys export ${name} --to shares\``;
@@ -39,8 +51,10 @@ export function rootTokenRecipe(name: string, { holders, threshold, keyFile }: H
 }
 
 /** How the holders of an environment create its first administrators, one step per line. */
-export function bootstrapRecipe(name: string, { holders, threshold, keyFile }: Holding): readonly string[] {
+export function bootstrapRecipe(name: string, holding: Holding): readonly string[] {
+  const { holders, threshold, keyFile } = holding;
   const login = `npx quorate login ${name} --bootstrap YOUR-NAME`;
+  if (holding.hasPlainShares) return plainSharesRecipe(login, holding);
   if (threshold === 1 && keyFile) return [`\`${login}\``];
   const turns = `Then ${threshold} of the ${holders} holders run this, each with their own file; the last one sets a password:`;
   return [

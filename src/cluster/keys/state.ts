@@ -21,7 +21,12 @@ function custodyOf(entry: SealedEntry | undefined): CustodyState {
     case 'reply':
       return { state: entry.state, node: entry.node_id };
     case 'confirmed':
-      return { state: 'confirmed', clusterId: entry.cluster_id, seal: entry.seal };
+      return {
+        state: 'confirmed',
+        clusterId: entry.cluster_id,
+        seal: entry.seal,
+        ...(entry.messages.length === 0 && { hasPlainShares: true }),
+      };
     case 'archived':
     case undefined:
       return { state: 'none' };

@@ -99,8 +99,14 @@ export type CustodyState =
   | { readonly state: 'none' }
   | { readonly state: 'intent'; readonly node: string }
   | { readonly state: 'reply'; readonly node: string }
-  /** `seal` is the seal that the keys belong to; a seal migration changes it. */
-  | { readonly state: 'confirmed'; readonly clusterId: string; readonly seal?: SealType }
+  | {
+      readonly state: 'confirmed';
+      readonly clusterId: string;
+      /** The seal that the keys belong to; a seal migration changes it. */
+      readonly seal?: SealType;
+      /** Set while people keep the shares from before an adoption, so that custody has no encrypted ones. */
+      readonly hasPlainShares?: true;
+    }
   | { readonly state: 'archived'; readonly clusterId: string };
 
 /** What a node's own agent says of it. Engine fields are null while the engine does not answer. */

@@ -3,7 +3,7 @@ import { isTakingOver, type Observed, quorumOf } from '../model/index.js';
 import { list } from '../plan/context.js';
 import { awaitsTakeover, takeoverProblem } from '../plan/joining.js';
 import { hasUsableData } from '../plan/node-state.js';
-import { sharesNeeded } from '../plan/stages/unseal.js';
+import { sharesNeeded, unsealAdvice } from '../plan/stages/unseal.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { desiredOf } from '../spec/desired.js';
 
@@ -12,7 +12,7 @@ type Nodes = StatusReport['nodes'];
 /** The state behind the problems of all nodes, where a plain deploy is not the first fix; null when there is none. */
 export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
   const { recovery, movedTo, joining } = observed.opState;
-  if (recovery?.quorum) return recovering(spec, recovery.node, nodes);
+  if (recovery?.quorum) return recovering(spec, observed, recovery.node, nodes);
   if (isTakingOver(observed.opState)) return takingOver(spec);
   if (recovery !== null || movedTo !== null || joining !== null) return null;
   if (awaitsTakeover(observed)) return takeoverProblem(spec.environment);
@@ -28,12 +28,10 @@ export function causeOf(spec: ClusterSpec, observed: Observed, nodes: Nodes): Pr
 }
 
 /** A quorum recovery restarts its survivor, so that it stops there if people hold the shares. */
-function recovering(spec: ClusterSpec, survivor: string, nodes: Nodes): Problem {
+function recovering(spec: ClusterSpec, { custody }: Observed, survivor: string, nodes: Nodes): Problem {
   const { environment } = spec;
   const isSealed = needsPeople(spec) && nodes.some(({ id, state }) => id === survivor && state === 'sealed');
-  const first = isSealed
-    ? `Each share holder runs \`gpg --decrypt SHARE | npx quorate unseal ${environment} --node ${survivor}\`. `
-    : '';
+  const first = isSealed ? `${unsealAdvice(custody, `${environment} --node ${survivor}`)} ` : '';
   return {
     code: 'QRT-RECOVERY-UNDERWAY',
     message: `the recovery of the quorum with ${survivor} is not finished`,
@@ -154,7 +152,9 @@ function rolledBack(spec: ClusterSpec, { opState: { rollback } }: Observed, node
 
 function sealed(spec: ClusterSpec, observed: Observed, nodes: Nodes): Problem | null {
   const ids = nodes.filter(({ state }) => state === 'sealed').map(({ id }) => id);
-  if (ids.length === 0 || !needsPeople(spec)) return null;
+  // The stack already has the new seal, but a node that migrates to it still takes the shares.
+  const isMigrating = observed.nodes.some(({ id, report }) => ids.includes(id) && report?.migration === true);
+  if (ids.length === 0 || !(needsPeople(spec) || (isMigrating && spec.custody.type !== 'lab'))) return null;
   const { code, message, fix } = sharesNeeded(desiredOf(spec), observed, ids);
   return { code, message, fix: fix };
 }

@@ -18,6 +18,13 @@ export function unsealOrHold({ desired, observed }: PlanContext, nodes: readonly
   return held(code, message, fix);
 }
 
+/** The sentence that tells share holders how to unseal. @param target the arguments of `quorate unseal` */
+export function unsealAdvice(custody: Observed['custody'], target: string): string {
+  if (custody.state === 'confirmed' && custody.hasPlainShares)
+    return `Each share holder runs \`npx quorate unseal ${target}\` and enters their share from before the adoption.`;
+  return `Each share holder runs \`gpg --decrypt SHARE | npx quorate unseal ${target}\`.`;
+}
+
 /** Says that these nodes wait for people, and what each of them has to type. */
 export function sharesNeeded(
   { environment, holders }: Desired,
@@ -25,7 +32,7 @@ export function sharesNeeded(
   nodes: readonly string[],
 ): PlanProblem {
   const code = 'QRT-UNSEAL-NEEDED';
-  const unseal = `Each share holder runs \`gpg --decrypt SHARE | npx quorate unseal ${environment}\`. Then run \`${deployCommand(environment)}\`.`;
+  const unseal = `${unsealAdvice(custody, environment)} Then run \`${deployCommand(environment)}\`.`;
   if (custody.state === 'reply') {
     return {
       code,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { sharesNeeded } from '../../../../src/cluster/plan/stages/unseal.js';
 import { decided, desired, running, withReport } from '../builders.js';
 
 const IDS = ['a-1', 'b-1', 'c-1'];
@@ -13,6 +14,13 @@ describe('a sealed node of a Shamir cluster', () => {
 
   test('holds the plan where the shares are with people', () => {
     expect(decided(desired(IDS, { seal: 'shamir' }), sealed)).toBe('held QRT-UNSEAL-NEEDED');
+  });
+
+  test('needs gpg only if custody has encrypted shares', () => {
+    const custody = { state: 'confirmed', clusterId: 'adopted', hasPlainShares: true } as const;
+    const [encrypted, plain] = [sealed, { ...sealed, custody }].map((one) => sharesNeeded(desired(IDS), one, ['c-1']));
+    expect(encrypted?.fix).toContain('`gpg --decrypt SHARE | npx quorate unseal');
+    expect(plain?.fix).toMatch(/^Each share holder runs `npx quorate unseal \w+` and enters their share/);
   });
 
   test('is unsealed without a leader, too: the majority may be waiting for it', () => {

@@ -85,3 +85,14 @@ test('after a roll-back the old version has to go into the stack', () => {
     '(version 1.21.1) back in the stack',
   );
 });
+
+test('a node that migrates to an auto-seal waits for the share holders', () => {
+  const custody = { type: 'pgp' as const, shares: 1, threshold: 1, recipients: [] };
+  const sealed = (migration: boolean) =>
+    observationOf(
+      { [B]: { engine: { sealed: true, health_code: 503, migration } } },
+      withReport(running(THREE), B, { sealed: true, healthCode: 503, migration }),
+    );
+  expect(ending(sealed(true), { custody }).join()).toMatch(/^QRT-UNSEAL-NEEDED .*quorate unseal test/);
+  expect(text(sealed(false), { custody })).not.toContain('QRT-UNSEAL-NEEDED');
+});
