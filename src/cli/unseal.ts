@@ -5,17 +5,17 @@ import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError }
 import { deployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { hintAtOwnShare } from './keys/recipes.js';
-import { giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
+import { giveEach, giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
-import { ownInput, readShare, type ShareInput } from './unseal/read-share.js';
+import { eachShare, ownInput, type ShareInput } from './unseal/read-share.js';
 
 const MORE_NEEDED = 2;
 
-/** `quorate unseal ENV`: gives one key share from standard input to every sealed node, or a peer seal its key. */
+/** `quorate unseal ENV`: gives key shares from standard input to every sealed node, or a peer seal its key. */
 export function unsealCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   const command = environmentCommand('unseal')
     .description(
-      'read one key share from standard input and unseal every sealed node with it; with a peer seal, give the nodes its key',
+      'read key shares from standard input and unseal every sealed node with them; with a peer seal, give the nodes its key',
     )
     .option('--node <id>', 'only to this node')
     .option(
@@ -25,7 +25,7 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
     )
     .addHelpText(
       'after',
-      '\nA share is typed without being shown, or piped: gpg --decrypt share.asc | quorate unseal prod',
+      '\nA terminal asks for one share, and does not show it. A pipe may have several, one per line: gpg --decrypt share.asc | quorate unseal prod',
     )
     .action((name: string, options: UnsealOptions) =>
       runCommand(io, EXIT.failed, async () => {
@@ -44,9 +44,12 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
         if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'in force');
         // Until a rekey, the threshold in force may differ from the stack's.
         const inForce = (await new SealedStore(environment.store, spec.name).read()) ?? spec.custody;
-        const outcomes = await giveShare(environment, sealed, await readShare(input), inForce);
         const paint = paintFor(io.interactive, io.env);
-        for (const outcome of outcomes) io.print(renderShare(outcome, paint));
+        const outcomes = await giveEach(sealed, eachShare(input), async (nodes, share) => {
+          const effects = await giveShare(environment, nodes, share, inForce);
+          for (const outcome of effects) io.print(renderShare(outcome, paint));
+          return effects;
+        });
         const code = exitOf(outcomes);
         if (code === EXIT.done) io.note(`continue a held deploy with: ${deployCommand(name)}`);
         return code;

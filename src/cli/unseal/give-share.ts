@@ -70,6 +70,28 @@ export async function giveShare(
   );
 }
 
+/**
+ * Gives one share after the other to the nodes that still wait for one, and reads no more than they need.
+ *
+ * @param give see {@link giveShare}
+ * @returns the last outcome of each node
+ */
+export async function giveEach(
+  nodes: readonly string[],
+  shares: AsyncIterable<string>,
+  give: (nodes: readonly string[], share: string) => Promise<readonly ShareOutcome[]>,
+): Promise<readonly ShareOutcome[]> {
+  const last = new Map<string, ShareOutcome>();
+  let waiting = nodes;
+  for await (const share of shares) {
+    const outcomes = await give(waiting, share);
+    for (const outcome of outcomes) last.set(outcome.node, outcome);
+    waiting = outcomes.filter(({ state }) => state === 'needs-more' || state === 'repeated').map(({ node }) => node);
+    if (waiting.length === 0) break;
+  }
+  return [...last.values()];
+}
+
 async function giveTo(
   agent: AgentClient,
   node: string,

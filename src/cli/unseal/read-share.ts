@@ -3,13 +3,15 @@ import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { readHidden, textOf } from '../../lib/index.js';
 import { labHoldsShares } from '../../operations/keys/report.js';
-import { QuorateError } from '../../schema/index.js';
+import { hasCode, QuorateError } from '../../schema/index.js';
 import { hintAtOwnShare } from '../keys/recipes.js';
 
 /** A share of a 256-bit key is 33 bytes: 66 characters. A whole file is not one. */
 const LONGEST_SHARE = 512;
 /** Characters; more than the 255 shares that a key can have at most, of two keys. */
 const LONGEST_INPUT = 64 * 1024;
+/** How long a pipe that stays open may be silent after a share: gpg may be asking for the next passphrase. */
+const NEXT_SHARE_MS = 60_000;
 const LEAST_BYTES = 16;
 const SHARE_BYTES = 33;
 /** If there is only one share, it is the key itself. */
@@ -35,6 +37,49 @@ export async function readShare(input: ShareInput): Promise<string> {
   const question = 'Share (not shown): ';
   const given =
     input.stdin.isTTY === true ? await typed(input, question, isWhole) : await piped(input.stdin, withFirst(isWhole));
+  return firstShare(given);
+}
+
+/**
+ * Yields the share that {@link readShare} reads. From a pipe it then yields each further line that is a share, as soon as
+ * that line has arrived.
+ *
+ * @throws QuorateError `QRT-WRONG-SHARE` when the input does not begin with a share
+ */
+export async function* eachShare(input: ShareInput, nextShareMs = NEXT_SHARE_MS): AsyncGenerator<string> {
+  const { stdin } = input;
+  if (stdin.isTTY === true) return yield await readShare(input);
+  const chunks: Buffer[] = [];
+  let text = '';
+  let yielded = 0;
+  let silence: NodeJS.Timeout | undefined;
+  try {
+    for await (const chunk of stdin) {
+      clearTimeout(silence);
+      chunks.push(Buffer.from(chunk));
+      text = textOf(Buffer.concat(chunks));
+      const hasFirst = withFirst(isWhole)(text.trimStart());
+      if (text.length > (hasFirst ? LONGEST_INPUT : LONGEST_SHARE)) break;
+      if (!hasFirst) continue;
+      const shares = allShares(text.slice(0, text.lastIndexOf('\n')));
+      yield* shares.slice(yielded);
+      yielded = shares.length;
+      silence = setTimeout(() => stdin.destroy(), nextShareMs);
+    }
+  } catch (error) {
+    if (!hasCode(error, 'ERR_STREAM_PREMATURE_CLOSE')) throw error;
+  } finally {
+    clearTimeout(silence);
+  }
+  yield* allShares(text).slice(yielded);
+}
+
+function allShares(text: string): readonly string[] {
+  const [, ...later] = text.trimStart().split('\n');
+  return [firstShare(text), ...later.filter(isWhole).map(joined)];
+}
+
+function firstShare(given: string): string {
   const [first = ''] = given.trimStart().split('\n', 1);
   const share =
     [given, first].map(joined).find((text) => sizeOf(text) === SHARE_BYTES || sizeOf(text) === KEY_BYTES) ??

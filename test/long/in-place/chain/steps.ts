@@ -109,9 +109,15 @@ export async function peerSeal(site: Takeover): Promise<void> {
       if (exitCode === 0) return;
       expect(text).toContain('QRT-UNSEAL-NEEDED');
       expect(stops).toBeLessThan(3);
+      expect(text).toMatch(/quorate_cluster\.\w+: waits for its share holders$/m);
+      expect(text).not.toMatch(/FAILED|Error:|gpg/);
+      const words = text.replaceAll(/\s+/g, ' ');
+      expect(words).toContain('its key needs 1 of 1 shares, and the cluster needs 3 of 5 now');
+      expect(words).toMatch(/QRV-KEY-POLICY .*only share holder can then decrypt all data/);
       const [first = '', ...others] = site.old.shares.slice(0, 3);
       expect((await site.type('unseal prod', { input: first })).text).toMatch(/ 1\/3 shares$/m);
-      for (const input of others) await site.type('unseal prod', { input });
+      const unsealed = await site.type('unseal prod', { input: others.join('\n') });
+      expect(unsealed).toMatchObject({ exitCode: 0, text: expect.stringMatching(/ 2\/3 shares\n\S+ unsealed$/m) });
     }
   });
   expect((await site.type(LEAVE)).text).toContain('its seal is peers instead of shamir');

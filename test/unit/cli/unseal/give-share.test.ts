@@ -1,7 +1,8 @@
+import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import type { AgentReply } from '../../../../src/channel/channel.js';
 import { AgentClient, AgentUnreachable } from '../../../../src/channel/index.js';
-import { giveShare } from '../../../../src/cli/unseal/give-share.js';
+import { giveEach, giveShare, type ShareOutcome } from '../../../../src/cli/unseal/give-share.js';
 import type { AgentStatus } from '../../../../src/schema/index.js';
 
 const NODE = 'a-00000001';
@@ -128,4 +129,20 @@ test('a share is wrong if the node stays sealed without an error', async () => {
 
 test('a node that does not answer is unreachable: its share does not count as wrong', async () => {
   expect(await give(new SealedNode({ silent: true }), 'one')).toEqual(['unreachable 0/3']);
+});
+
+test('further shares go only to the nodes that wait for them, and each node keeps its last outcome', async () => {
+  const states: Record<string, ShareOutcome['state'][]> = {
+    a: ['unsealed'],
+    b: ['repeated', 'needs-more', 'unsealed'],
+    c: ['needs-more', 'wrong'],
+  };
+  const given: string[] = [];
+  const outcomes = await giveEach(['a', 'b', 'c'], Readable.from(['1', '2', '3', '4']), async (nodes, share) => {
+    given.push(`${share} to ${nodes}`);
+    const rest = { progress: 0, threshold: THRESHOLD, reason: null };
+    return nodes.map((node) => ({ node, state: states[node]?.shift() ?? 'unreachable', ...rest }));
+  });
+  expect(given).toEqual(['1 to a,b,c', '2 to b,c', '3 to b']);
+  expect(outcomes.map(({ state }) => state)).toEqual(['unsealed', 'unsealed', 'wrong']);
 });

@@ -1,6 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { readShare, readShares } from '../../../../src/cli/unseal/read-share.js';
+import { eachShare, readShare, readShares } from '../../../../src/cli/unseal/read-share.js';
 
 const HEX = 'ab'.repeat(33);
 const BASE64 = Buffer.alloc(33, 7).toString('base64');
@@ -50,6 +50,39 @@ test.each([
   const failure = await piped(text).catch((error: unknown) => error);
   expect(failure).toMatchObject({ code: 'QRT-WRONG-SHARE', message: expect.stringContaining(why) });
   if (text.trim() !== '') expect(String(failure)).not.toContain(text);
+});
+
+const OTHER = 'cd'.repeat(33);
+
+async function allOf(stdin: Readable, nextShareMs?: number): Promise<string[]> {
+  const shares: string[] = [];
+  for await (const share of eachShare({ stdin, ask: () => undefined }, nextShareMs)) shares.push(share);
+  return shares;
+}
+
+test.each([
+  [`${HEX}\n${OTHER}\n${BASE64}\n`, [HEX, OTHER, BASE64]],
+  [`\n${HEX}\r\n\r\n${OTHER}`, [HEX, OTHER]],
+  [Buffer.from(`\uFEFF${HEX}\r\n${OTHER}\r\n`, 'utf16le'), [HEX, OTHER]],
+  [`${HEX}\n-- \nAlice\n`, [HEX]],
+  [`${HEX.slice(0, 64)}\n${HEX.slice(64)}\n`, [HEX]],
+  [`${HEX.slice(0, 64)}\n`, [HEX.slice(0, 64)]],
+])('yields every share of a pipe, and nothing else (%#)', async (text, shares) => {
+  expect(await allOf(Readable.from([text.slice(0, 30), text.slice(30, 100), text.slice(100)]))).toEqual(shares);
+});
+
+test('yields a share before the next one arrives, and ends if the pipe stays open and silent', async () => {
+  const stdin = new PassThrough();
+  const shares = eachShare({ stdin, ask: () => undefined }, 50);
+  for (const share of [HEX, OTHER]) {
+    stdin.write(`${share}\n`);
+    expect((await shares.next()).value).toBe(share);
+  }
+  expect((await shares.next()).done).toBe(true);
+});
+
+test.each(['', `no share\n${HEX}\n`])('refuses a pipe that does not begin with a share (%#)', async (text) => {
+  await expect(allOf(Readable.from([text]))).rejects.toMatchObject({ code: 'QRT-WRONG-SHARE' });
 });
 
 test('an endless stream is not read to its end', async () => {
