@@ -158,7 +158,8 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
     if (review.decision === 'nothing') return await end('nothing');
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
-    const refusal = approved === null ? blocked : unapproved(io, approved, review, plan);
+    const unreviewed = approved === null ? blocked : unapproved(io, approved, review, plan);
+    const refusal = unreviewed ?? (await configurationRefusal(io, review, plan));
     if (refusal === null) plan.provider.accept();
     if (!options.json && ((approved === null && !options.isStep) || refusal !== null)) {
       const colour = io.interactive && !io.env['NO_COLOR'];
@@ -208,6 +209,13 @@ function unapproved({ cwd }: CommandIO, approved: Review, review: Review, { dir,
   const refusal = refusalOf(approved, review, digest);
   if (refusal === null) return null;
   return `QRT-REVIEW-NOT-APPROVED: ${refusal.join('\n')}\nNothing was applied. Review the new plan and have it approved.`;
+}
+
+async function configurationRefusal(io: CommandIO, { changes }: Review, plan: StackPlan): Promise<string | null> {
+  if (!changes.some(({ type }) => type === 'vault_policy')) return null;
+  const { configurationProblem } = await import('./deploy/configuration-check.js');
+  const problem = await configurationProblem(io, plan);
+  return problem && `${problem.code}: ${problem.message}\n${problem.fix}`;
 }
 
 function blockOf({ decision, findings }: Review): string | null {

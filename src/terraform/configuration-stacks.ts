@@ -7,20 +7,27 @@ const configurationStack = z.looseObject({
   variable: z.looseObject({
     quorate_environment: z.object({ validation: z.array(z.object({ condition: z.string() })) }),
   }),
-  locals: z.object({ quorate_state_with: z.string().optional() }).optional(),
+  locals: z.object({ quorate_state_with: z.string().optional(), quorate_samples: z.unknown().optional() }).optional(),
 });
 
 /** The configuration stacks of the project's last synthesis; none if there was none. */
 export function configurationStacks(root: string, output?: string) {
-  return synthesized(root, output)
-    .flatMap((stack) => configurationStack.safeParse(stack).data ?? [])
-    .map((configuration) => ({
-      name: configuration['//'].metadata.stackName,
-      environment: /"(.+)"/.exec(configuration.variable.quorate_environment.validation[0]?.condition ?? '')?.[1],
-      /** Original name of the environment whose state takes this stack's along when it moves. */
-      stateWith: configuration.locals?.quorate_state_with,
-      configuration,
-    }));
+  return synthesized(root, output).flatMap((stack) => configurationStackOf(stack) ?? []);
+}
+
+/** Undefined if this synthesized stack is not a configuration stack. */
+export function configurationStackOf(stack: unknown) {
+  const configuration = configurationStack.safeParse(stack).data;
+  if (configuration === undefined) return undefined;
+  return {
+    name: configuration['//'].metadata.stackName,
+    environment: /"(.+)"/.exec(configuration.variable.quorate_environment.validation[0]?.condition ?? '')?.[1],
+    /** Original name of the environment whose state takes this stack's along when it moves. */
+    stateWith: configuration.locals?.quorate_state_with,
+    /** Whether it asks for the samples, and does not just have them by default. */
+    wantsSamples: configuration.locals?.quorate_samples === true,
+    configuration,
+  };
 }
 
 /** Name of the stack that declares an environment's administrators. */

@@ -44,8 +44,8 @@ export interface ConfigurationProps {
   /** User names of the administrators who log in with a password. @default none */
   readonly administrators?: readonly string[];
   /**
-   * Whether to create the mounts, policies and AppRole of a sample application. In an adopted cluster, these policies would
-   * overwrite those of the same name. @default true
+   * Whether to create the mounts, policies and AppRole of a sample application. \`quorate deploy\` adds them to an adopted
+   * cluster only if this is set. @default true
    */
   readonly samples?: boolean;
   /** The application gets certificates for \`app.DOMAIN\`. @default 'example.internal' */
@@ -93,6 +93,7 @@ export class ConfigurationStack extends TerraformStack {
     // Without a child token, the audit log names the caller. The reference keeps the provider from starting before that check.
     new VaultProvider(this, 'vault').addOverride('skip_child_token', '\${var.quorate_environment != ""}');
 
+    if (props.samples) this.addOverride('locals.quorate_samples', true);
     const secrets = samples ? this.samples(domain, database) : undefined;
     if (database && !samples) this.database(secrets, database);
     const oidc = this.people(secrets, identityProvider);

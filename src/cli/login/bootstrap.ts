@@ -9,6 +9,7 @@ import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import { planStack } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
+import { configurationProblem } from '../deploy/configuration-check.js';
 import { ownShare } from '../keys/decrypt.js';
 import { type Holding, holdingOf, rootRevocationRecipe } from '../keys/recipes.js';
 import { ownInput, personalShare, pipedShares } from '../unseal/read-share.js';
@@ -31,7 +32,7 @@ const planned = z.object({
  * Creates administrators, or gives them new passwords, and logs the first one in. Can be repeated.
  *
  * @param source of the passwords; without it, the terminal asks
- * @throws QuorateError `QRT-ADMINISTRATORS`, `QRT-PASSWORD`, and the errors of shares and of planning
+ * @throws QuorateError `QRT-ADMINISTRATORS`, `QRT-PASSWORD`, `QRT-POLICY-EXISTS`, and the errors of shares and of planning
  */
 export async function bootstrap(session: Session, users: readonly string[], source?: string): Promise<void> {
   const { io, name, environment, spec, env } = session;
@@ -114,6 +115,8 @@ async function deployUsers({ io, name, env }: Session, stack: string, users: rea
       const again = 'Correct the cause, and run the command again.';
       if (plan.complaint !== null) throw failure(plan.complaint, again);
       assertOnlyAdds(plan.json, name, users);
+      const problem = await configurationProblem({ ...io, env: process.env }, plan);
+      if (problem) throw problem;
       const applied = await applyPlan(plan, new LinesView(io.note), () => undefined);
       if (!applied.succeeded) throw failure(`${stack} failed:\n${applied.errors.join('\n') || applied.log}`, again);
     } finally {

@@ -23,12 +23,13 @@ export async function initialize(
   environment: Environment,
   holders: readonly string[],
   change: Partial<ClusterSpec> = {},
+  operation = 'deploy-1',
 ) {
   const deployed = spec(THREE, { environment: environment.name, snapshots: HOURLY, ...change });
   const now = new Date().toISOString();
   const entry = sealedEntry.parse({
     ...{ schema: 1, state: 'confirmed', cluster: deployed.name, cluster_id: ORIGIN.cluster_id },
-    ...{ operation: 'deploy-1', node_id: THREE[0], seal: change.seal?.type ?? 'shamir', kind: 'unseal' },
+    ...{ operation, node_id: THREE[0], seal: change.seal?.type ?? 'shamir', kind: 'unseal' },
     ...{ intended: now, replied: now, confirmed: now, root_revoked: now, root_token: null },
     ...sharesFor(holders),
   }) as EntryIn<'confirmed'>;

@@ -4,25 +4,33 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CONFIGURATION } from '../../../../src/cli/init/configuration.js';
+import { ADOPTION } from '../../../../src/custody/index.js';
+import { openEnvironment } from '../../../../src/environment/index.js';
 import { refusalOf, render } from '../../../../src/review/index.js';
 import { isKnownType, meaningOf } from '../../../../src/review/verdict/vault/table.js';
+import { initialize } from '../../../support/cli/recoverable.js';
 import type { Json } from '../../../support/clouds/front.js';
 import { HAS_VAULT_PROVIDER, offerVaultProvider } from '../../../support/configuration/provider.js';
 import { testEngine } from '../../../support/engine/test-engine.js';
-import { Lab } from '../../../support/labs/lab.js';
+import { Lab, type Outcome } from '../../../support/labs/lab.js';
 import { OfflinePair, reviewIn, verdictOf } from '../../../support/review/offline-pair.js';
 
 const ADDRESS = '127.64.251.1:8200';
-const MAIN = `import { App } from 'cdktf';
+const FOREIGN = 'path "team/*" { capabilities = ["read"] }';
+/** What the sample allows, written differently. */
+const SAME = '# for the application\npath "database/creds/app" {\n  capabilities = ["read"]\n}\n';
+const mainWith = (options = '', appended = '') => `import { App } from 'cdktf';
 import { ConfigurationStack } from './configuration';
 const app = new App();
-new ConfigurationStack(app, 'prod-config', { environment: 'prod', administrators: ['alice', 'bob'] });
+new ConfigurationStack(app, 'prod-config', { environment: 'prod', administrators: ['alice', 'bob'], ${options} })${appended};
 app.synth();`;
 
 describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
   let lab: Lab;
   let dir: string;
   let base: string;
+  /** The deploys that lead to the first one that succeeds, each with the policy `people` after it. */
+  const deploys: (Outcome & { people: string })[] = [];
   const stop = new AbortController();
   const variables = {
     VAULT_ADDR: `http://${ADDRESS}`,
@@ -40,10 +48,18 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     offerVaultProvider(join(lab.home, '.local/share'));
     const files = {
       'cdktf.json': '{ "app": "node --import tsx main.ts" }',
-      'main.ts': MAIN,
       'configuration.ts': CONFIGURATION,
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(lab.dir, name), text);
+    await initialize(openEnvironment(lab.dir, 'prod'), ['alice'], {}, `${ADOPTION}-1`);
+    await request('PUT', 'sys/policies/acl/people', { policy: FOREIGN });
+    await request('PUT', 'sys/policies/acl/app-database', { policy: SAME });
+    await deploy(mainWith());
+    const { text } = await deploy(mainWith('samples: true'));
+    const imported = await deploy(mainWith('samples: true', /\.addOverride.+/.exec(text)?.[0]));
+    expect(imported.exitCode, imported.text).toBe(0);
+    writeFileSync(join(lab.dir, 'main.ts'), mainWith());
+    // Once the samples exist, nobody has to ask for them.
     await lab.deploy(variables);
     dir = join(lab.dir, 'cdktf.out/stacks/prod-config');
     base = readFileSync(join(dir, 'cdk.tf.json'), 'utf8');
@@ -58,6 +74,14 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     expect((await fetch(`http://${ADDRESS}/v1/${path}`, options)).ok).toBe(true);
   }
 
+  async function deploy(main: string): Promise<Outcome> {
+    writeFileSync(join(lab.dir, 'main.ts'), main);
+    const outcome = await lab.tryDeploy({ variables });
+    const reply = await fetch(`http://${ADDRESS}/v1/sys/policies/acl/people`, { headers: { 'x-vault-token': 'root' } });
+    deploys.push({ ...outcome, people: ((await reply.json()) as Json).data.policy });
+    return outcome;
+  }
+
   async function reviews(edit: (resources: Json) => unknown, text = base) {
     const head = JSON.parse(text);
     edit(head.resource);
@@ -66,6 +90,18 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     const [offline, real] = [await pair.offline(), await reviewIn(dir, variables)];
     return { offline, real, refusal: refusalOf(offline, real, offline.approval?.configuration)?.join('\n') };
   }
+
+  test('adds no samples to an adopted cluster unasked', () => {
+    expect(deploys[0]).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('QRT-SAMPLES'), people: FOREIGN });
+  });
+
+  test('overwrites a policy with other rules only after it was imported, and the review shows that', () => {
+    const [, refused, imported] = deploys;
+    expect(refused).toMatchObject({ exitCode: 4, people: FOREIGN });
+    expect(refused?.stderr).toMatch(/QRT-POLICY-EXISTS: .* other rules: people$/m);
+    expect(imported?.stdout).toContain('team/*');
+    expect(imported?.people).toContain('secret/data/app/*');
+  });
 
   test('has only resources whose every argument has a meaning', async () => {
     const { stdout } = await lab.run('terraform', ['providers', 'schema', '-json'], { cwd: dir });

@@ -1,0 +1,87 @@
+// What a configuration stack must not do to a cluster unasked.
+import { readFileSync } from 'node:fs';
+import * as z from 'zod';
+import { readSpec } from '../../cluster/index.js';
+import { isAdopted, SealedStore } from '../../custody/index.js';
+import { environmentOf } from '../../environment/index.js';
+import type { CommandIO } from '../../lib/index.js';
+import { planMaskOf } from '../../review/index.js';
+import { QuorateError } from '../../schema/index.js';
+import { isDenied } from '../../state/index.js';
+import { configurationStackOf } from '../../terraform/configuration-stacks.js';
+import type { StackPlan } from '../../terraform/stack-plan.js';
+import { type ComparedPolicy, compareWithCluster, newPoliciesIn } from './new-policies.js';
+
+const GUIDE = 'node_modules/quorate/docs/guides/secrets-and-logins.md#existing-policies-and-adopted-clusters';
+
+/** Every release's `stacks/configuration.ts` creates these with the samples, and only then. */
+const SAMPLES = ['vault_policy.app-secrets', 'vault_policy.app-certificates'];
+
+const priorState = z.object({ resource_drift: z.array(z.object({ address: z.string() })).default([]) });
+
+type Context = Pick<CommandIO, 'cwd' | 'env' | 'note'>;
+
+/**
+ * Why this plan of a configuration stack must not be applied; null if it may, and for any other stack.
+ *
+ * @returns `QRT-SAMPLES` or `QRT-POLICY-EXISTS`
+ * @throws QuorateError `QRT-POLICY-UNREADABLE`
+ */
+export async function configurationProblem(
+  io: Context,
+  { json, configurationFile }: Pick<StackPlan, 'json' | 'configurationFile'>,
+): Promise<QuorateError | null> {
+  const stack = configurationStackOf(JSON.parse(readFileSync(configurationFile, 'utf8')));
+  if (stack?.environment === undefined) return null;
+  const mask = planMaskOf(json);
+  const { policies, unknown } = newPoliciesIn(json);
+  for (const address of unknown)
+    io.note(`Warning: cannot check whether ${mask.name(address)} overwrites an existing policy: ${GUIDE}`);
+  if (policies.length === 0) return null;
+  const compared = await compareWithCluster(policies, io.env);
+  if (!stack.wantsSamples && addsSamples(compared, json) && (await wasAdopted(io, stack.environment)))
+    return unaskedSamples(stack.name, stack.environment);
+  const overwritten = compared.filter(({ existing }) => existing === 'different');
+  return overwritten.length === 0 ? null : policiesExist(stack.name, overwritten, mask.message);
+}
+
+/** A restored cluster that had the samples still has their policies, or has them in the stack's state. */
+function addsSamples(policies: readonly ComparedPolicy[], json: unknown): boolean {
+  const drifted = priorState.parse(json).resource_drift.map(({ address }) => address);
+  const added = policies.filter(({ address, existing }) => existing !== 'same' && !drifted.includes(address));
+  return SAMPLES.every((sample) => added.some(({ address }) => address === sample));
+}
+
+async function wasAdopted({ cwd, note }: Context, name: string): Promise<boolean> {
+  const { store } = environmentOf(cwd, name);
+  try {
+    const spec = await readSpec(store);
+    return spec !== undefined && isAdopted(await new SealedStore(store, spec.name).read());
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    note(`Warning: this deploy adds the samples. You may not read custody, which records whether ${name} was adopted.`);
+    return false;
+  }
+}
+
+function unaskedSamples(stack: string, environment: string): QuorateError {
+  return new QuorateError(
+    'QRT-SAMPLES',
+    `${stack} would add sample secrets engines, policies and an AppRole to ${environment}, which was adopted`,
+    `In main.ts, give ${stack} the option \`samples: false\`, or \`samples: true\` if you want them. Nothing was applied.
+For a stacks/configuration.ts from an earlier release, see ${GUIDE}`,
+  );
+}
+
+function policiesExist(stack: string, policies: readonly ComparedPolicy[], masked: (text: string) => string) {
+  const names = policies.map(({ namespace, name }) => (namespace ? `${namespace}/${name}` : name));
+  const imports = policies.map(({ address, name }) => `{ to: '${address}', id: '${name}' }`);
+  return new QuorateError(
+    'QRT-POLICY-EXISTS',
+    masked(`${stack} would overwrite policies that exist with other rules: ${names.join(', ')}`),
+    masked(`Nothing was applied. To keep a policy, rename or remove the stack's. To replace its rules, import it:
+in main.ts, append this to \`new ConfigurationStack(…)\`:
+  .addOverride('import', [${imports.join(', ')}])
+See ${GUIDE}`),
+  );
+}
