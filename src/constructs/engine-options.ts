@@ -8,6 +8,11 @@ import { secondsOf } from './period.js';
  * rejected.
  */
 export interface EngineOptionsProps {
+  /**
+   * The engine's `cluster_name`, which is the label `cluster` of its metrics. Certificates do not have it.
+   * @default the name of the `HaCluster`
+   */
+  readonly clusterName?: string;
   /** @default 'info' */
   readonly logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error';
   /**

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { environmentName, imageDigest, machineId, tcpPort } from './names.js';
-import { auditFilePath, clientListener } from './server-files.js';
+import { auditFilePath, clientListener, loopbackListener } from './server-files.js';
 import { virtualIp } from './virtual-ip.js';
 
 /** The part of a machine's identity that its platform does not know. Nothing in it is secret. */
@@ -34,6 +34,7 @@ export const identitySeed = z.object({
       listener: clientListener.optional(),
       /** Files of the server that audit devices write to. */
       audit_files: z.array(auditFilePath).optional(),
+      loopback_listener: loopbackListener.optional(),
     })
     .optional(),
   /** The AWS account that the machine is in; absent elsewhere. */

@@ -66,6 +66,7 @@ export const PORTS = {
   redirected: 8205,
   peers: 8206,
   transit: 8207,
+  loopback: 8208,
 } as const;
 
 const DNS_NAME = /^(?=.{1,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;

@@ -1,8 +1,8 @@
 // Files of an existing server that its node uses. Root opens them, so they are part of the node's identity, which the
 // agent cannot change.
 import * as z from 'zod';
-import { serverName } from './names.js';
-import { listenerOf } from './node-address.js';
+import { PORTS, serverName, tcpPort } from './names.js';
+import { BLOCK_PORTS, listenerOf } from './node-address.js';
 
 /** An absolute path that means the same to Terraform, systemd and a quoted shell word. */
 export const serverPath = z
@@ -36,6 +36,17 @@ export const clientListener = z.object({
   loopback: z.boolean().default(false),
 });
 export type ClientListener = z.infer<typeof clientListener>;
+
+/** A port of the server's loopback address at which local clients are served. */
+export const loopbackListener = z.object({
+  port: tcpPort.refine(
+    (port) => port !== PORTS.probe && (port < BLOCK_PORTS.first || port > BLOCK_PORTS.last),
+    `expected another port than ${PORTS.probe} and ${BLOCK_PORTS.first} to ${BLOCK_PORTS.last}`,
+  ),
+  /** With TLS it leads to the listener of the other clients; without, to a listener of its own. */
+  tls: z.boolean().default(false),
+});
+export type LoopbackListener = z.infer<typeof loopbackListener>;
 
 /** The engine's `api_addr`. */
 export function apiAddrOf(address: string, listener: ClientListener | undefined): string {

@@ -39,6 +39,10 @@ const lockout = z.strictObject({
 
 /** What a stack sets in the engine's configuration. Times are in seconds, sizes in bytes. Nothing of it is secret. */
 export const engineOptions = z.strictObject({
+  cluster_name: z
+    .string()
+    .regex(/^[ -~]{1,255}$/, 'expected 1 to 255 printable ASCII characters')
+    .optional(),
   log_level: logLevel.optional(),
   log_format: z.enum(['standard', 'json']).optional(),
   default_lease_ttl: period.optional(),

@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 5: fc9918035ca7d74915ac9ba70a640f9a82043a9c47f6b561c9a733f7a7a4cb63"`,
+    `"revision 6: ce6779c2531d0acdf608a6bc34cd205be8f57775b58d85f748f8b470cee5080c"`,
   );
 });
 

@@ -9,6 +9,7 @@ import {
   type ImagePlugin,
   isOwnTransit,
   type ListenerMode,
+  listenerOf,
   type PortName,
   REDIRECTED_FROM,
   type RuntimeConfiguration,
@@ -61,6 +62,8 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
   const { auditByApi, ceremoniesByListener } = nodeCapabilities(configuration.engine);
   const at = (name: PortName) => hostPortOf(identity.address, name);
   const clients = identity.services?.listener;
+  const hasPlainLoopback = identity.services?.loopback_listener?.tls === false;
+  const loopbackPort = listenerOf(identity.address, 'loopback').port;
   const proxiedFrom = [REDIRECTED_FROM, ...(additions.proxied_from ?? [])].join(',');
   return {
     cluster_name: configuration.cluster_name,
@@ -87,6 +90,7 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     peers: retryJoin(input),
     closed: listener === 'closed',
     named: (configuration.named || clients) && listener === 'public' ? at('named') : undefined,
+    loopback: hasPlainLoopback && listener === 'public' ? `127.0.0.1:${loopbackPort}` : undefined,
     names_file: clients?.tls_cert_file === null ? undefined : home.tls.names,
     ceremony_socket: ceremoniesByListener ? CEREMONY_SOCKET : undefined,
     open: input.open,

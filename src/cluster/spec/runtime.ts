@@ -14,7 +14,7 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
   const { max_entry_size, engine_options: options } = spec;
   const additions = options && additionsOf(options, spec.engine);
   return {
-    cluster_name: spec.name,
+    cluster_name: options?.cluster_name ?? spec.name,
     engine: spec.engine,
     peers: membersOf(spec).map(({ machine_id, address }) => ({ id: machine_id, address })),
     balancer_address: spec.balancer_address,

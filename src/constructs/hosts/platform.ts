@@ -7,10 +7,13 @@ import {
   hasSecondary,
   ipOf,
   isSecondary,
+  type LoopbackListener,
+  loopbackListener,
   NSPAWN_PACKAGE,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
+import { checked } from '../checked.js';
 import type { Custody } from '../custody.js';
 import type { Entry } from '../entry.js';
 import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator, QuorateSlots } from '../l1/index.js';
@@ -44,6 +47,7 @@ export class HostsPlatform implements Platform {
   readonly #isServices: boolean;
   readonly #access: Access;
   readonly #auditFiles: readonly string[];
+  readonly #loopbackListener: LoopbackListener | undefined;
 
   /** @throws Error when a property is wrong, with what to write instead */
   constructor(hosts: readonly HostProps[], props: HostsPlatformProps = {}) {
@@ -61,6 +65,10 @@ export class HostsPlatform implements Platform {
     this.#auditFiles = auditFilesOf(props.auditFiles);
     if (!this.#isServices && this.#auditFiles.length > 0) {
       throw new Error("auditFiles needs hosts without nodeAddresses: a container does not see its server's files");
+    }
+    this.#loopbackListener = checked('loopbackListener', loopbackListener.optional(), props.loopbackListener);
+    if (!this.#isServices && this.#loopbackListener) {
+      throw new Error('loopbackListener needs hosts without nodeAddresses: a container has its own loopback address');
     }
   }
 
@@ -119,9 +127,13 @@ export class HostsPlatform implements Platform {
     dependsOn: TerraformResource[],
   ): QuorateMember {
     const { environment, image, port, isNamed, clientTls } = request;
-    const endpoint = this.#isServices
-      ? { services: { port, named: isNamed, ...(this.#auditFiles.length > 0 && { audit_files: this.#auditFiles }) } }
-      : this.#entry?.seedFor({ port, isNamed });
+    const services = {
+      port,
+      named: isNamed,
+      audit_files: this.#auditFiles.length > 0 ? this.#auditFiles : undefined,
+      loopback_listener: this.#loopbackListener,
+    };
+    const endpoint = this.#isServices ? { services } : this.#entry?.seedFor({ port, isNamed });
     const machines = new QuorateHostedMachine(scope, 'machines', {
       environment,
       slot: '${each.key}',

@@ -56,6 +56,17 @@ export interface HostProps {
   readonly apiAddress?: string;
 }
 
+/** A port on 127.0.0.1 of every server. */
+export interface LoopbackListenerProps {
+  /** It may be the cluster's `port`, which then has this meaning on loopback only. */
+  readonly port: number;
+  /**
+   * Whether it has the same certificate as the cluster's `port`.
+   * @default false: plain HTTP
+   */
+  readonly tls?: boolean;
+}
+
 /** Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`. */
 export interface HostsPlatformProps {
   /**
@@ -85,6 +96,11 @@ export interface HostsPlatformProps {
    * @default none: an engine can write only to its node's directory
    */
   readonly auditFiles?: readonly string[];
+  /**
+   * A further port for clients on the servers themselves. Only without `nodeAddresses`.
+   * @default none: they use the cluster's `port` and its certificate
+   */
+  readonly loopbackListener?: LoopbackListenerProps;
   /** Processor architecture of the servers. @default 'amd64' */
   readonly architecture?: 'amd64' | 'arm64';
 }

@@ -50,6 +50,7 @@ export const CLUSTER_OPTIONS: NamesOf<HaClusterProps> = {
 
 const LOCKOUT: NamesOf<UserLockoutProps> = { threshold: true, duration: true, counterReset: true, disabled: true };
 const ENGINE: NamesOf<EngineOptionsProps> = {
+  clusterName: true,
   logLevel: true,
   logFormat: true,
   defaultLeaseTtl: true,

@@ -108,6 +108,14 @@ export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
       tlsKeyFile: true,
       apiAddress: true,
     },
-    { auditFiles: true, entry: true, operators: true, clients: true, members: true, architecture: true },
+    {
+      auditFiles: true,
+      loopbackListener: { port: true, tls: true },
+      entry: true,
+      operators: true,
+      clients: true,
+      members: true,
+      architecture: true,
+    },
   ],
 };

@@ -17,12 +17,13 @@ const property = (name: string, attribute: string) => `use ${name} of HaCluster 
 
 /** Keys that users may not set, each with what to do instead. `*` is any end of a name. */
 const REFUSED: readonly (readonly [section: string, names: string, fix: string])[] = [
-  ['', 'api_addr cluster_addr cluster_name disable_mlock enable_unauthenticated_access', OURS],
+  ['', 'api_addr cluster_addr disable_mlock enable_unauthenticated_access', OURS],
   ['', 'backend ha_backend ha_storage disable_clustering initialize', NEEDED],
   ['', 'seal kms hsm', property('seal', 'seal')],
   ['', 'plugin plugin_directory plugin_auto_* plugin_download_*', property('image.plugins', 'quorate_image.plugins')],
   ['', 'ui', property('ui', 'settings.ui')],
   ['', 'disable_standby_reads', property('standbyReads', 'standby_reads')],
+  ['', 'cluster_name', option('clusterName', 'cluster_name')],
   ['', 'log_level', option('logLevel', 'log_level')],
   ['', 'log_format', option('logFormat', 'log_format')],
   ['', 'default_lease_ttl', option('defaultLeaseTtl', 'default_lease_ttl')],

@@ -145,6 +145,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
     endpoint: {
       port: services.port,
+      ports: [...new Set([services.port, services.loopback_listener?.port ?? services.port])].join(', '),
       to: portOf(services.named ? 'named' : 'api'),
       probe: PORTS.probe,
       operators: OPERATOR_PORT,
@@ -156,6 +157,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
       members: access.members.map((network) => `${network}, `).join(''),
     },
     audit,
+    loopback_listener: services.loopback_listener,
     pair: certificate && [certificate, key ?? certificate].map(quotedWord).join(' '),
     aside: asideFile(layout),
     secondary: isSecondary(id),

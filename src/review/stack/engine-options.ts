@@ -107,6 +107,9 @@ const PROTECTING_HEADER =
   /^(x-frame-options|x-content-type-options|x-xss-protection|cross-origin-|\w+-policy|clear-site-data)/i;
 
 export const ENGINE_OPTIONS: Rows<EngineOptions> = {
+  cluster_name: {
+    judge: always(breaks('alerts and dashboards that select the former label `cluster` match nothing')),
+  },
   log_level: { ...HARMLESS, default: 'info' },
   log_format: { ...HARMLESS, default: 'standard' },
   default_lease_ttl: LEASE,

@@ -54,6 +54,16 @@ export const SEED: Rows<IdentitySeed> = {
           removed: weaker('this audit file gets no more lines'),
         }),
       },
+      loopback_listener: {
+        whole: block({
+          added: weaker('every user of a server reaches the engine on this port'),
+          removed: breaks('local clients of this port cannot connect'),
+        }),
+        fields: {
+          port: { judge: always(breaks('local clients of the former port cannot connect')) },
+          tls: { judge: always(breaks('local clients have to switch between HTTP and HTTPS')) },
+        },
+      },
     },
   },
   access: {

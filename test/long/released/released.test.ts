@@ -20,8 +20,8 @@ const RELEASED = [
   { commit: 'fa1ae3da', engine: 'openbao', version: '2.7.2' },
   { commit: 'b7673ae8', engine: 'openbao', version: '2.7.2' },
 ] as const;
-/** The release whose agent and policies are still today's. Empty once either has changed. */
-const UP_TO_DATE: string = 'b7673ae8';
+/** The releases whose policies and whose agent are still today's. Each is empty once that has changed. */
+const UP_TO_DATE: Record<'policies' | 'agent', string> = { policies: 'b7673ae8', agent: '' };
 const isWanted = await hasRelease(RELEASED[0].commit);
 
 function stack(environment: string, { commit, engine, version }: (typeof RELEASED)[number]): string {
@@ -51,7 +51,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   let access: LabAccess;
   let bootstrapped: StatusReport;
   let snapshot: string;
-  const isOutdated = release.commit !== UP_TO_DATE;
+  const isOutdated = release.commit !== UP_TO_DATE.policies;
 
   const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
   const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
@@ -103,7 +103,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     if (isOutdated) expect(text).toMatch(/1 step to take[\s\S]*apply the engine settings/);
   });
 
-  if (!isOutdated) {
+  if (release.commit === UP_TO_DATE.agent) {
     test('has nothing to do until its image changes', async () => {
       expect((await lab.cdktfDeploy()).text).toContain('No changes.');
       changeImage(lab);

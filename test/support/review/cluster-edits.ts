@@ -202,6 +202,7 @@ export const CLUSTER_EDITS: readonly Case[] = [
   ...casesOf(
     (options: EngineOptionsProps) => ({ engine: Engine.openbao('2.7.2', options) }),
     [
+      ['clusterName', {}, { clusterName: 'Company Vault' }, BREAK, BREAK],
       ['logLevel', {}, { logLevel: 'debug' }, '', ''],
       ['logFormat', {}, { logFormat: 'json' }, '', ''],
       ['defaultLeaseTtl', {}, { defaultLeaseTtl: '1h' }, '', WEAKER],

@@ -5,6 +5,7 @@ import {
   Custody,
   Engine,
   Entry,
+  type HostsPlatformProps,
   Platform,
   Seal,
   Snapshots,
@@ -46,11 +47,12 @@ const onHosts = (first: object, props: object) => ({
 const roots = 'test/unit/cli/fixtures/evidence/authority.pem';
 const files = Certificate.onServers('/a', '/b');
 const proxied = (remote: boolean) => Certificate.atProxy('https://vault.example', { remote });
-const onServers = ({ first, auditFiles = [], ...rest }: { first?: object; auditFiles?: string[] }) => ({
+const plainAt = (port: number) => ({ loopbackListener: { port } });
+const onServers = ({ first, auditFiles = [], loopbackListener, ...rest }: { first?: object } & HostsPlatformProps) => ({
   certificate: files,
   platform: Platform.hosts(
     [1, 2, 3].map((n) => ({ address: `10.0.0.${n}`, ...(n === 1 && first) })),
-    { auditFiles },
+    { auditFiles, ...(loopbackListener && { loopbackListener }) },
   ),
   ...rest,
 });
@@ -67,6 +69,9 @@ export const PLATFORM_EDITS: readonly Case[] = [
       ['hosts.listener.apiAddress', {}, { first: { apiAddress: 'a.example' } }, WEAKER, WEAKER],
       ['hosts.listener.loopback', { certificate: proxied(false) }, { certificate: proxied(true) }, WEAKER, BREAK],
       ['platform.auditFiles', {}, { auditFiles: ['/var/log/audit.log'] }, WEAKER, WEAKER],
+      ['platform.loopbackListener', {}, plainAt(8100), WEAKER, BREAK],
+      ['platform.loopbackListener.port', plainAt(8100), plainAt(8101), BREAK, BREAK],
+      ['platform.loopbackListener.tls', plainAt(8100), { loopbackListener: { port: 8100, tls: true } }, BREAK, BREAK],
     ],
   ),
   ...casesOf(

@@ -33,7 +33,7 @@ test.each<[object, string]>([
   [{ userLockout: { oidc: {} } }, 'expected all, approle, ldap or userpass'],
   [{ responseHeaders: { default: { 'X-Vault-Index': '1' } } }, 'does not begin with X-Vault-'],
   [{ auditDevices: { siem: { address: 'tcp://siem.example.net:9090' } } }, 'use Audit.toServer'],
-  [{ configuration: { cluster_name: 'x' } }, 'cluster_name: Quorate sets it'],
+  [{ configuration: { cluster_name: 'x' } }, 'cluster_name: use the option clusterName'],
 ])('%j is refused', (props, message) => {
   expect(() => engineOptionsOf(props as EngineOptionsProps)).toThrow(message);
 });
