@@ -85,7 +85,7 @@ const EVERYBODYS = ['lib', 'schema', 'protocol'];
 
 /** Which other operations each may build on, in addition to `job`. */
 const OPERATIONS = {
-  adopt: ['certificates', 'deploy', 'failover', 'rehearse', 'restore'],
+  adopt: ['certificates', 'deploy', 'failover', 'members', 'rehearse', 'restore'],
   backup: ['adopt', 'drills', 'keys'],
   compact: ['heal', 'status'],
   deploy: ['certificates', 'measure'],

@@ -14,7 +14,7 @@ import { joinOutsideJob, type MixedReport } from '../operations/adopt/join.js';
 import { leaveOutsideJob } from '../operations/adopt/leave.js';
 import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
-import { adoptInPlace, type InPlaceOptions, leaveInPlace, readStack } from './adopt/in-place.js';
+import { adoptInPlace, firstAnswering, type InPlaceOptions, leaveInPlace, readStack } from './adopt/in-place.js';
 import { giveShare } from './adopt/secrets.js';
 import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, runCommand, runOrFail } from './exit.js';
@@ -51,6 +51,12 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
     .argument('[environment]', "environment; except with --in-place, its stack has standbyOf: 'outside'")
     .option('--in-place', "take over the cluster that runs on the stack's servers, without downtime", false)
     .option('--yes', 'with --in-place: do not ask for confirmation', false)
+    .option('--allow-stop <ids...>', 'with --in-place: accept that these items of the plan stop working', [])
+    .option(
+      '--lost <servers...>',
+      'with --in-place and --leave: continue without these servers, which are dead and stay off',
+      [],
+    )
     .option('--holders', 'with --in-place and --leave: wait for holders to send their shares with --share', false)
     .option('--share <code>', 'send your share to the command that printed this code')
     .option('--snapshot <file>', 'snapshot that Quorate took, or that `vault operator raft snapshot save` wrote')
@@ -93,9 +99,16 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
       return await runCommand(io, EXIT.failed, async () => {
         throw incomplete();
       });
+    if (
+      (options.lost.length > 0 && !inPlace && !leave && share === undefined) ||
+      (options.allowStop.length > 0 && !inPlace)
+    )
+      return await runOrFail(io, () => Promise.reject(onlyForServers()));
     if (inPlace) return await runOrFail(io, () => adoptInPlace(io, input, name, options));
     if (share !== undefined)
-      return await runOrFail(io, async () => giveShare(io, input, (await readStack(io, name)).first, share));
+      return await runOrFail(io, async () =>
+        giveShare(io, input, firstAnswering(await readStack(io, name), options.lost), share),
+      );
     if (snapshot === undefined) return await live(io, input, name, options);
     const file = resolve(io.cwd, snapshot);
     if (exportShares !== undefined) return await exportArchived(io, name, file, exportShares, options);
@@ -141,6 +154,7 @@ async function live(io: CommandIO, input: ShareInput, name: string, options: Opt
       kind: 'adopt',
       prepare: (environment, spec) => {
         if (record) throw onlyInPlace(name);
+        if (options.lost.length > 0) throw onlyForServers();
         assertToken(cluster.token, `Give a root token of the cluster. ${wayToRoot(spec.engine)}`);
         return prepare(environment, spec);
       },
@@ -170,6 +184,14 @@ function onlyInPlace(name: string): QuorateError {
     'QRT-ADOPT',
     `the nodes of ${name} share their servers with an old installation`,
     `Use \`quorate adopt ${name} --in-place\`. Nothing was changed.`,
+  );
+}
+
+function onlyForServers(): QuorateError {
+  return new QuorateError(
+    'QRT-ADOPT',
+    '--allow-stop is for --in-place, and --lost is for --in-place and its --leave',
+    'Run the command without them. Nothing was changed.',
   );
 }
 

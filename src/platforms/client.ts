@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
-import type { MachineRecord, ServerSystem } from '../drivers/index.js';
+import type { Firewall, MachineRecord, ServerSystem } from '../drivers/index.js';
 import type { ProgramFile } from '../image/index.js';
 import type { ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
@@ -109,6 +109,8 @@ interface AddressHolder extends Pick<Machine, 'id' | 'slot' | 'address'> {
 export interface Hosting {
   /** @throws QuorateError `QRT-ADOPT` when a Vault or OpenBao serves this port of the host; also those of the login */
   assertNotServed(host: Host, port: number, signal?: AbortSignal): Promise<void>;
+  /** Reads the rules of the host's packet filter. @throws QuorateError of the login */
+  firewall(host: Host, signal?: AbortSignal): Promise<Firewall>;
   /** Checks the host's certificate files. @throws QuorateError `QRT-SERVER-CERTIFICATE`; also those of the login */
   assertCertificate(host: Host, server: ServerListener, signal?: AbortSignal): Promise<void>;
   /**

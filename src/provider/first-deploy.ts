@@ -1,9 +1,10 @@
 import * as z from 'zod';
-import type { ClusterSpec } from '../cluster/index.js';
+import { type ClusterSpec, readSpec } from '../cluster/index.js';
+import { ClientAccess } from '../drivers/index.js';
 import { assertNotRunning, type Endpoint } from '../operations/deploy/existing-cluster.js';
 import { assertMayBegin, type FirstDeploy } from '../operations/deploy/first-deploy.js';
 import { checkStoreIsDurable } from '../operations/deploy/store-check.js';
-import { PORTS, reasonOf } from '../schema/index.js';
+import { ipOf, isInPlace, PORTS, QuorateError, reasonOf } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
@@ -18,7 +19,8 @@ type Context = PlanOf<typeof quorateCluster, Deployment>;
  *
  * @throws QuorateError
  */
-export async function checkFirstDeploy({ prior, config, provider, warn }: Context): Promise<void> {
+export async function checkFirstDeploy(ctx: Context): Promise<void> {
+  const { prior, config, provider, warn } = ctx;
   const { environment, name, engine, custody } = config;
   const stack = { environment, name, engine, custody };
   if (prior !== null) return;
@@ -29,6 +31,7 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Contex
       provider.environment(environment),
       endpointOf(config, provider.hasVirtualIp.get(environment)),
     );
+    await checkFirewalls(ctx, environment);
   }
   if (!isKnownAs<FirstDeploy & { readonly environment: string }>(stack)) return;
   try {
@@ -41,6 +44,53 @@ export async function checkFirstDeploy({ prior, config, provider, warn }: Contex
       `It may not open the store that keys are kept in, so whether a deploy can begin was not checked: ${reasonOf(error)}`,
     );
   }
+}
+
+const onServers = z.looseObject({
+  services: z.looseObject({ port: z.number(), named: z.boolean() }),
+  access: z.record(z.string(), z.array(z.string())),
+});
+
+/**
+ * Compares the stack's clients with the rules that a server's firewall has for their port. A takeover has done that
+ * before its deploy.
+ *
+ * @throws QuorateError `QRT-HOST-FIREWALL`
+ */
+async function checkFirewalls({ provider, signal, warn }: Context, name: string): Promise<void> {
+  const environment = provider.environment(name);
+  const machines = provider.run.hostedMachines.filter((one) => one.environment === name);
+  if (machines.length === 0 || provider.run.hasApplied || isInPlace(process.env) || (await readSpec(environment.store)))
+    return;
+  const { hosting } = await environment.clientAt({ type: 'hosts' });
+  const ipOfServer = ({ node_addresses: [first = ''] }: (typeof machines)[number]) => ipOf(first);
+  const check = async (machine: (typeof machines)[number]) => {
+    const { services, access = {} } = onServers.safeParse(JSON.parse(machine.seed)).data ?? {};
+    if (services === undefined) return [];
+    const firewall = await hosting
+      ?.firewall({ ...machine.login, address: machine.host }, signal)
+      .catch((error: unknown) => {
+        warn(
+          `the firewall of ${machine.host} was not checked`,
+          `\`quorate doctor ${name}\` does that. ${reasonOf(error)}`,
+        );
+      });
+    const endpoint = {
+      ...services,
+      ip: ipOfServer(machine),
+      servers: machines.map(ipOfServer),
+      listener: machine.listener ?? undefined,
+    };
+    const clients = firewall && new ClientAccess(firewall, endpoint);
+    return clients?.hasPortRules ? clients.problems(access).map((one) => ({ ...one, host: machine.host })) : [];
+  };
+  const problems = (await Promise.all(machines.map(check))).flat();
+  if (problems.length === 0) return;
+  throw new QuorateError(
+    'QRT-HOST-FIREWALL',
+    problems.map(({ host, problem }) => `${host}: ${problem}`).join('\n'),
+    [...new Set(problems.map(({ fix }) => fix))].join('\n'),
+  );
 }
 
 /** @param isVirtual undefined where the platform creates the endpoint */

@@ -1,6 +1,7 @@
 import type { InPlaceRecord, OldInstallation } from '../../cluster/index.js';
 import { quotedWord } from '../../lib/index.js';
 import { OUTDATED_DATA } from '../../operations/adopt/in-place/old-server.js';
+import type { LostServer } from '../../operations/adopt/in-place/servers.js';
 import { rootRevocationRecipe } from '../keys/recipes.js';
 
 const distinct = ({ servers }: InPlaceRecord, of: (server: OldInstallation) => string | readonly string[]) => [
@@ -11,10 +12,9 @@ const distinct = ({ servers }: InPlaceRecord, of: (server: OldInstallation) => s
 export function afterTakeover(name: string, record: InPlaceRecord): string[] {
   const units = distinct(record, ({ unit }) => unit).join(', ');
   return [
-    `${units} is stopped and masked. Its package, configuration and data are unchanged.`,
+    `${units} is stopped, and a stand-in has its name. Its package, configuration and data are unchanged.`,
     '\nNow:',
-    `  - Switch off what installs, starts, unseals or monitors ${units}: Ansible, Puppet, cron jobs, package upgrades.`,
-    `  - Keep certificate renewal and log rotation, but remove their reload of ${units}, which now fails.`,
+    '  - Switch off what unseals the old process, or monitors it by its unit. Keep certificate renewal and log rotation.',
     `  - ${rootRevocationRecipe()}`,
     `  - Your shares stay valid. To issue new ones to the stack's holders: npx quorate keys rekey ${name}`,
     `  - See what to back up: npx quorate doctor ${name}`,
@@ -25,14 +25,23 @@ export function afterTakeover(name: string, record: InPlaceRecord): string[] {
       ({ raftPath }) =>
         `  sudo sh -c ${quotedWord(`cd "$0" && rm -rf vault.db raft ${OUTDATED_DATA}-*`)} ${quotedWord(raftPath)}`,
     ),
-    `Then uninstall its package or binary, and delete ${distinct(record, ({ configPaths }) => configPaths).join(', ')}. Keep the certificate, key and audit files that the stack names.`,
+    `Then uninstall its package or binary, unless scripts use its command line, and delete ${distinct(record, ({ configPaths }) => configPaths).join(', ')}. Keep the certificate, key and audit files that the stack names.`,
   ];
 }
 
+/** What is left to the operator after a takeover that has lost servers. */
+export function afterLoss(name: string, lost: readonly LostServer[]): string[] {
+  return lost.map(
+    ({ host }) =>
+      `\n${host.address} is lost, so the cluster tolerates fewer failures. In the stack, replace it with an empty server that has a certificate, then: npx quorate deploy ${name}`,
+  );
+}
+
 /** What is left to the operator after the way back. */
-export function afterLeaving(name: string, record: InPlaceRecord): string[] {
+export function afterLeaving(name: string, record: InPlaceRecord, lost: readonly LostServer[] = []): string[] {
   return [
     `${distinct(record, ({ unit }) => unit).join(', ')} serves the current data: switch its automation on again.`,
+    ...lost.map(({ host }) => `${host.address} is lost, and no longer a member: install a new server, and join it.`),
     `Data from before a takeover is kept in ${distinct(record, ({ raftPath }) => `${raftPath}/${OUTDATED_DATA}-*`).join(', ')}, and can be deleted.`,
     `Remove the empty nodes with \`npx quorate destroy ${name}\`, or take over again with \`npx quorate adopt ${name} --in-place\`.`,
   ];

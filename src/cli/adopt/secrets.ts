@@ -24,14 +24,22 @@ export async function rootToken({ env }: CommandIO, input: ShareInput): Promise<
  * Returns what asks for the shares when it is first called.
  *
  * @param through the server through which holders send them. @default they come from standard input
+ * @param lost the arguments of `--lost`, with which holders find the same server. @default none
  */
-export function sharesOnce(io: CommandIO, input: ShareInput, name: string, through?: () => Promise<Host>) {
+export function sharesOnce(
+  io: CommandIO,
+  input: ShareInput,
+  name: string,
+  through?: () => Promise<Host>,
+  lost: readonly string[] = [],
+) {
+  const without = lost.length > 0 ? ` --lost ${lost.join(' ')}` : '';
   const collect = (host: Host, threshold: number) => {
     const report = (code: string, received: number) =>
       io.note(
         received > 0
           ? `${received} of ${threshold} shares have arrived`
-          : `Waiting for ${threshold} shares. Each holder runs, in a checkout of this project:\n  npx quorate adopt ${name} --share ${code}`,
+          : `Waiting for ${threshold} shares. Each holder runs, in a checkout of this project:\n  npx quorate adopt ${name} --share ${code}${without}`,
       );
     return interruptible((signal) =>
       HostShell.on(host, { project: findProjectDir(io.cwd) }, (shell) =>

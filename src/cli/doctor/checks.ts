@@ -8,6 +8,7 @@ import { enginePlatform, type ListedEngine, listEngines } from '../../engine/ind
 import { identityOf, isBindable, runtimeDirectory } from '../../lib/index.js';
 import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
+import { checkClients } from './clients.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
 import { checkHosts } from './hosts.js';
 import { checkMachines, checkSandbox } from './namespaces.js';
@@ -140,7 +141,9 @@ const CHECKS: readonly Check[] = [
 
 /** Runs all checks. The findings are in the order in which to fix them. */
 export async function examine(surroundings: Surroundings): Promise<readonly Finding[]> {
-  const hosts = Promise.all([checkStore, checkHosts, checkWrapping].map((check) => check(surroundings))).then((found) =>
+  // The check of the hosts asks for what their logins need.
+  const servers = async () => [...(await checkHosts(surroundings)), ...(await checkClients(surroundings))];
+  const hosts = Promise.all([checkStore(surroundings), servers(), checkWrapping(surroundings)]).then((found) =>
     found.flat(),
   );
   const findings = await Promise.all(

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { isWithin, PRIVATE_NETWORKS, QuorateError, serverName } from '../../schema/index.js';
+import { firewallAccess } from './firewall-access.js';
 import { type Match, matchOf } from './matching-stack.js';
 import { indented, type ProdParts } from './prod-stack.js';
 import type { Server } from './servers.js';
@@ -33,7 +34,8 @@ export async function hostsStack(
   assertDistinct(servers);
   const architecture = architectureOf(servers);
   const names = (await Promise.all(servers.map((server) => namesOf(server, resolve)))).flat();
-  const match = matchOf(await Promise.all(servers.map((server) => listed(server, resolve))));
+  const all = await Promise.all(servers.map((server) => listed(server, resolve)));
+  const match = matchOf(all);
   const ofNewCluster = [
     '// Further DNS names and IPv4 addresses at which clients reach the nodes; the certificates carry them.',
     names.length > 0 ? `names: ${sourceOf(names)},` : "// names: ['vault.example.com'],",
@@ -41,7 +43,7 @@ export async function hostsStack(
   const options = [
     ...(architecture === 'arm64' ? ["architecture: 'arm64',"] : []),
     ...(match?.platform ?? [
-      ...accessOf(servers),
+      ...(firewallAccess(all, PRIVATE_NETWORKS)?.lines ?? accessOf(servers)),
       '// Clients use port 8200 of any server. For a load balancer or one DNS name, import Entry and add:',
       "// entry: Entry.at('vault.example.com'),",
     ]),
@@ -83,10 +85,10 @@ function ownAddressOf({ host, assigned, connection, source }: Server): string {
 }
 
 async function listed(server: Server, resolve: Resolver) {
-  const { host, found } = server;
+  const { host, found, firewall } = server;
   const url = found?.installation.apiAddr;
   const advertised = url ? await resolve(new URL(url).hostname) : undefined;
-  return { address: host.address, own: ownAddressOf(server), found, advertised };
+  return { address: host.address, own: ownAddressOf(server), found, firewall, advertised };
 }
 
 function entryOf(server: Server, more: object = {}): string {

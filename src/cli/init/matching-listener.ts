@@ -1,8 +1,10 @@
 // How clients reach an existing installation, in the terms of a stack: certificate, names, redirects and networks.
+import type { Firewall } from '../../drivers/index.js';
 import type { Installation } from '../../operations/adopt/installation/installation.js';
 import type { Discovery } from '../../operations/adopt/installation/read.js';
 import { isLoopback } from '../../operations/adopt/installation/settings.js';
 import { isWithin, PRIVATE_NETWORKS, serverName } from '../../schema/index.js';
+import { firewallAccess } from './firewall-access.js';
 import { propertiesOf, sourceOf } from './source.js';
 
 const ROOTS = 'stacks/ca.pem';
@@ -13,6 +15,8 @@ export interface ListedServer {
   /** The IP address of its node. */
   readonly own: string;
   readonly found: Discovery | null;
+  /** @default it has none */
+  readonly firewall?: Firewall | undefined;
   /** The IP address of its `api_addr` on this workstation, if it has one. */
   readonly advertised: string | undefined;
 }
@@ -20,7 +24,9 @@ export interface ListedServer {
 /** @param first stands for all servers, where they agree */
 export function matchingListener(servers: readonly ListedServer[], first: Installation) {
   const parts = first.certificate ? withTls(servers, first.certificate) : withoutTls(servers, first);
-  return { ...parts, platform: accessOf(first) };
+  const usual = isWithin(first.api.host, PRIVATE_NETWORKS) ? PRIVATE_NETWORKS : ['0.0.0.0/0'];
+  const { lines = accessOf(first), todo = [] } = (first.isRemote && firewallAccess(servers, usual)) || {};
+  return { ...parts, platform: lines, todo: [...parts.todo, ...todo] };
 }
 
 function withTls(servers: readonly ListedServer[], { certFile, keyFile }: NonNullable<Installation['certificate']>) {

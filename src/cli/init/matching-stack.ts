@@ -1,5 +1,7 @@
 // The parts of a stack that match the Vault or OpenBao that runs on its servers.
 import { releaseName } from '../../engine/index.js';
+import { stops } from '../../operations/adopt/dependents/dependent.js';
+import { configuredDependents, loopbackListenerOf } from '../../operations/adopt/dependents/listeners.js';
 import { carryOver, leftBehind } from '../../operations/adopt/installation/carry-over.js';
 import type { Discovery } from '../../operations/adopt/installation/read.js';
 import { assertAlike } from '../../operations/adopt/installation/refusals.js';
@@ -43,7 +45,10 @@ export function matchOf(servers: readonly ListedServer[]): Match | undefined {
   const listener = matchingListener(servers, first.installation);
   const written = [...new Set(running.flatMap(({ installation }) => installation.auditFiles))];
   const auditFiles = written.filter((file) => auditFilePath.safeParse(file).success);
+  const loopbackListener = loopbackListenerOf(first.settings);
+  const ending = running.flatMap(({ settings }) => configuredDependents(settings, loopbackListener)).filter(stops);
   const left = [
+    ...new Set(ending.map(({ name, outcome }) => visible(`${name}: it ${outcome}`))),
     ...leftBehind(running.map((one) => [one.address, carryOver(one)])),
     ...written.flatMap((file) =>
       auditFiles.includes(file) ? [] : `the audit log ${visible(file)}: nodes cannot write there`,
@@ -55,6 +60,7 @@ export function matchOf(servers: readonly ListedServer[]): Match | undefined {
     engine: `Engine.${engine.name}(${sourceOf(engine.version)}${given})`,
     platform: [
       ...listener.platform,
+      ...(loopbackListener ? ['// Local clients keep this listener.', ...propertiesOf({ loopbackListener })] : []),
       ...(auditFiles.length > 0 ? ['// These audit logs continue.', ...propertiesOf({ auditFiles })] : []),
     ],
     cluster: [

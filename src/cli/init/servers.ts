@@ -1,7 +1,7 @@
 // Logs in to the servers of `init --hosts`, and reads what their stack has to specify. Changes nothing on them.
 import { createHash } from 'node:crypto';
 import { loginName } from '../../channel/index.js';
-import { HostShell } from '../../drivers/index.js';
+import { type Firewall, HostShell, readFirewall } from '../../drivers/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { type Discovery, discover } from '../../operations/adopt/installation/read.js';
 import { type FoundNode, findNodes } from '../../operations/adopt/lost-store/nodes.js';
@@ -22,6 +22,8 @@ export interface Server {
   readonly connection: { readonly client: string; readonly server: string };
   /** The Vault or OpenBao that runs on it. */
   readonly found: Discovery | null;
+  /** @default it has none */
+  readonly firewall?: Firewall;
   /** The nodes of `prod` that it has already. @default none */
   readonly nodes?: readonly FoundNode[];
 }
@@ -79,9 +81,10 @@ async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept
   // As a deploy will log in: the stack must not pin a key that the server does not show.
   const found = await HostShell.on(pinned, way, discover);
   const nodes = await HostShell.on(pinned, way, (shell) => findNodes(shell, 'prod'));
+  const firewall = await HostShell.on(pinned, way, readFirewall);
   note(`${host.address}: pinned the host key ${fingerprintOf(key)}`);
   const [[processor = ''], [bootId = ''], [source]] = [values('processor'), values('boot'), values('source')];
-  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection, found, nodes };
+  return { host: pinned, processor, bootId, assigned: values('assigned'), source, connection, found, firewall, nodes };
 }
 
 /** As `ssh-keygen -l` prints it. */

@@ -10,6 +10,8 @@ export interface OldInstallation {
   readonly configPaths: readonly string[];
   readonly raftPath: string;
   readonly nodeId: string;
+  /** Host and cluster port, as Raft has them. @default its IP address, and the port after that of `api` */
+  readonly raftAddress?: string | undefined;
   /** Its listener, as seen on that server. */
   readonly api: {
     readonly host: string;
@@ -26,4 +28,6 @@ export interface InPlaceRecord {
   readonly seal: string;
   readonly autopilot: AutopilotConfiguration;
   readonly servers: readonly OldInstallation[];
+  /** IDs of what depended on it and was allowed to stop. @default none */
+  readonly allowedStops?: readonly string[];
 }

@@ -111,6 +111,8 @@ export interface JoiningRecord {
   readonly messages: readonly string[];
   /** Whether its members run on the servers of our nodes. @default false */
   readonly isInPlace?: boolean;
+  /** The members that are recovering the quorum which a lost server has taken with it. @default none are */
+  readonly survivors?: readonly string[] | undefined;
 }
 
 /** One server of the Raft configuration. */

@@ -27,7 +27,7 @@ export async function foreignEngines(shell: HostShell): Promise<readonly Foreign
   const isPortUsed = /^LISTEN +\d+ +\d+ +(127\.0\.0\.1:|(?!127\.)\S)/m.test(output);
   return [...output.matchAll(/^(\d+) (\w+) (\d+) (.*)$/gm)].flatMap(([, pid, where, main, group = '']) => {
     const [, service = ''] = /^(?:\/[^/]+\.slice)+\/([\w@.:-]+\.service)$/.exec(group) ?? [];
-    // A shell may stand between a unit and its engine. The unit of cron, Nomad or supervisord must never be masked.
+    // A shell may stand between a unit and its engine. The unit of cron, Nomad or supervisord must never be replaced.
     const unit = service !== '' && (main === pid || /vault|bao/.test(service)) ? service : null;
     const inContainer = where === 'container';
     const counts = unit !== null || isPortUsed || (inContainer && /\/(docker|libpod)-\w+\.scope/.test(group));

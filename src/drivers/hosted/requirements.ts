@@ -28,6 +28,8 @@ export interface HostRequirements {
   readonly addresses: readonly string[];
   /** The clients' port, for nodes on the host's own address. @default 8200 */
   readonly port?: number | undefined;
+  /** The port of the stack's listener on loopback. @default none */
+  readonly loopbackPort?: number | undefined;
   /** Whether the node will take that port over from an installation. @default during `adopt --in-place` */
   readonly adopts?: boolean;
   /** The hardware of the peer seal. @default none */
@@ -96,7 +98,13 @@ done`;
 }
 
 /** Nothing listens on the endpoint's ports, whose connections are redirected: they would be taken from whatever does. */
-function forServices({ addresses, port = PORTS.api, adopts = isInPlace(process.env) }: HostRequirements): string {
+function forServices({
+  addresses,
+  port = PORTS.api,
+  loopbackPort = port,
+  adopts = isInPlace(process.env),
+}: HostRequirements): string {
+  const taken = adopts ? [] : [...new Set([port, loopbackPort])];
   const ip = ipOf(addresses[0] ?? '');
   return `${programs('ip ss mount flock setpriv /bin/kill bash gzip')}
 if command -v nft > /dev/null; then ${filterCheck('nft')}
@@ -109,7 +117,7 @@ command -v ss > /dev/null || exit 0
 [ -n "$(ip -4 -o address show to ${ip})" ] || echo foreign ${ip}
 blocks=$(seq ${BLOCK_PORTS.first} ${BLOCK_PORTS.last})
 [ ! -d ${SERVICES_HOME} ] || blocks=
-for port in ${adopts ? '' : port} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
+for port in ${taken.join(' ')} ${PORTS.probe} $blocks; do [ -z "$(ss -Hltn sport = :$port)" ] || echo port $port; done`;
 }
 
 /** Sends no PIN, and stores nothing in a TPM. A container has the tools and the HSM's library in its image. */

@@ -104,3 +104,10 @@ function prefixed(preamble: string, input?: Readable): Readable | undefined {
   // A failure of either stream destroys the other.
   return input ? pipeline(input, both, () => undefined) : both.end();
 }
+
+const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
+
+/** Whether an error says that the host cannot be logged in to: it may be off, or be another one now. */
+export function isAbsent(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && ABSENT.includes(error.code);
+}

@@ -8,7 +8,9 @@ import {
   declaredAuditDevices,
   engineCapabilities,
 } from '../../engine/index.js';
+import { quotedWord } from '../../lib/index.js';
 import { auditFilePath, type EngineRelease, SERVICES_HOME } from '../../schema/index.js';
+import type { Dependent } from './dependents/dependent.js';
 
 /** What the stack specifies. */
 interface AuditSettings {
@@ -16,6 +18,8 @@ interface AuditSettings {
   readonly auditFiles: readonly string[];
   /** The engine option of this name. */
   readonly configuration: string | undefined;
+  /** The Unix sockets that a node cannot connect to, from {@link closedSockets}. @default none */
+  readonly closedSockets?: readonly string[];
 }
 
 interface Obstacle {
@@ -24,31 +28,58 @@ interface Obstacle {
 }
 
 const OWN_LOG = `${SERVICES_HOME}/*/home/${AUDIT_DEVICE.file}`;
+/** Like that of a node's engine, this user ID has no name and no groups. */
+const UNUSED_ID = 61_183;
 const STDOUT = 'audit "file" "stdout" { options { file_path = "stdout" } }';
 
 /**
- * Lines for the plan, which the operator approves, and what would keep a member from becoming the leader: an engine
+ * What happens to each device, and what would keep a member from becoming the leader: an engine
  * needs one device that it can open. Vault gets such a device through its API; OpenBao only from a configuration.
  *
  * @param devices the answer of `sys/audit`
  */
 export function auditTrail(
   devices: Readonly<Record<string, Device>>,
-  { engine, auditFiles, configuration }: AuditSettings,
-): { readonly notes: readonly string[]; readonly obstacles: readonly Obstacle[] } {
+  settings: AuditSettings,
+): { readonly dependents: readonly Dependent[]; readonly obstacles: readonly Obstacle[] } {
+  const { engine, auditFiles, configuration } = settings;
   const declared = engineCapabilities(engine).auditByApi ? null : declaredAuditDevices(configuration ?? '');
   const theirs = Object.entries(devices).filter(([path]) => !path.startsWith('quorate-'));
-  const notes = theirs.map(([path, device]) => {
-    const isKept = declared === null || path in declared;
-    const fate = isKept
-      ? fateOf(device, auditFiles)
-      : `ENDS if the old configuration declares it, and its lines go to ${OWN_LOG}. To continue it, copy its stanza to the engine option \`configuration\``;
-    return `The audit device ${path} ${fate}.`;
-  });
-  return {
-    notes: [...notes, `After the takeover, the leader also writes an audit log to ${OWN_LOG}.`],
-    obstacles: declared === null ? [] : declarationObstacles(theirs, declared, auditFiles),
-  };
+  const dependents = theirs.map(([path, device]) => ({
+    id: `audit:${path.replace(/\/$/, '')}`,
+    name: `the audit device ${path}`,
+    ...(declared === null || path in declared ? outcomeOf(device, settings) : UNDECLARED),
+  }));
+  return { dependents, obstacles: declared === null ? [] : declarationObstacles(theirs, declared, auditFiles) };
+}
+
+/** For the plan. */
+export const OWN_AUDIT_LOG = `After the takeover, the leader also writes an audit log to ${OWN_LOG}.`;
+
+const UNDECLARED = {
+  outcome: `ends if the old configuration declares it, and its lines go to ${OWN_LOG}`,
+  fix: 'Copy its stanza to the engine option `configuration`.',
+};
+
+function socketOf({ type, options }: Device): string | undefined {
+  return type === 'socket' && options['socket_type']?.startsWith('unix') ? options['address'] : undefined;
+}
+
+/** Those of the devices' Unix sockets that a user without a name and with its own /tmp cannot write to on this server. */
+export async function closedSockets(
+  shell: Pick<HostShell, 'run'>,
+  devices: Readonly<Record<string, Device>>,
+): Promise<string[]> {
+  // An abstract socket has no permissions.
+  const paths = Object.values(devices).flatMap((device) => socketOf(device)?.match(/^[^@].*/) ?? []);
+  if (paths.length === 0) return [];
+  const script = `check() {
+  case $(readlink -m -- "$1") in /tmp/* | /var/tmp/* | /home/* | /root/* | /run/user/*) return 1 ;; esac
+  case $1 in /*) setpriv --reuid ${UNUSED_ID} --regid ${UNUSED_ID} --clear-groups test -w "$1" ;; *) return 1 ;; esac
+}
+${paths.map((path) => `check ${quotedWord(path)} && echo open || echo closed`).join('\n')}`;
+  const answers = (await shell.run('check its audit sockets', script)).split('\n');
+  return paths.filter((_, index) => answers[index] !== 'open');
 }
 
 function fileOf({ type, options }: Device): string | undefined {
@@ -59,15 +90,27 @@ function opensOnNodes(device: Device, auditFiles: readonly string[]): boolean {
   return [undefined, 'stdout', 'discard', '/dev/null', ...auditFiles].includes(fileOf(device));
 }
 
-function fateOf(device: Device, auditFiles: readonly string[]): string {
-  const file = fileOf(device);
-  if (file === 'stdout') return `MOVES from the old unit's journal to ${SERVICES_HOME}/*/home/logs/engine.log`;
+function outcomeOf(
+  device: Device,
+  { auditFiles, closedSockets = [] }: AuditSettings,
+): Pick<Dependent, 'outcome' | 'fix'> {
+  const [file, socket] = [fileOf(device), socketOf(device)];
+  if (socket !== undefined && closedSockets.includes(socket)) {
+    return {
+      outcome: `cannot connect to ${socket}: a node has another user, its own /tmp, and no home directories`,
+      fix: 'On every server, put the socket below /run, and make it writable for all users.',
+    };
+  }
+  if (file === 'stdout')
+    return { outcome: `moves from the old unit's journal to ${SERVICES_HOME}/*/home/logs/engine.log` };
   if (opensOnNodes(device, auditFiles))
-    return `continues to write to ${file ?? device.options['address'] ?? device.type}`;
-  const fix = auditFilePath.safeParse(file).success
-    ? `. To continue it, add auditFiles: ['${file}'] to Platform.hosts`
-    : '';
-  return `STOPS writing to ${file}. The lines go to ${OWN_LOG}, and during the takeover to engine.log next to it${fix}`;
+    return { outcome: `continues to write to ${file ?? device.options['address'] ?? device.type}` };
+  return {
+    outcome: `no longer writes to ${file}. The lines go to ${OWN_LOG}, and during the takeover to engine.log next to it`,
+    fix: auditFilePath.safeParse(file).success
+      ? `Add auditFiles: ['${file}'] to Platform.hosts.`
+      : 'Move the file to a directory for logs, such as /var/log/vault, and list it in auditFiles of Platform.hosts.',
+  };
 }
 
 function declarationObstacles(
@@ -117,13 +160,10 @@ export async function rotationObstacles(
     if (!lines.some((line) => patterns.some((pattern) => line.includes(pattern)))) return [];
     const failing = lines.filter(
       (line, at) =>
-        lines[at + 1] === 'endscript' &&
-        /vault|bao/.test(line) &&
-        /systemctl|service|kill/.test(line) &&
-        !line.includes('||'),
+        lines[at + 1] === 'endscript' && /vault|bao/.test(line) && /kill/.test(line) && !line.includes('||'),
     );
     return failing.map((line) => ({
-      problem: `${name} on ${shell.host.address} runs \`${line}\`, which can fail once the old unit is masked; logrotate would then overwrite rotated audit files`,
+      problem: `${name} on ${shell.host.address} runs \`${line}\`, which can fail without the old process; logrotate would then overwrite rotated audit files`,
       fix: 'Append `|| true` to that line. The nodes need no signal.',
     }));
   });

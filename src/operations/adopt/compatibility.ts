@@ -133,7 +133,7 @@ export function opensAnywhere(devices: Readonly<Record<string, Pick<AuditDevice,
   return all.length === 0 || all.some(isAnywhere);
 }
 
-/** Only Vault says in its health which edition it is. Vault did not before 1.17, and OpenBao begins with 2.0. */
+/** Only Vault says in its health which edition it is. Vault did not before 1.16, and OpenBao begins with 2.0. */
 export function releaseOf({ enterprise, seal: { version } }: Pick<Candidate, 'enterprise' | 'seal'>): EngineRelease {
   return {
     name: enterprise === undefined && !version.startsWith('1.') ? 'openbao' : 'vault',

@@ -1,7 +1,6 @@
 import {
   converge,
   type JobContext,
-  membersOf,
   readPlanContext,
   runtimeConfigurationOf,
   SNAPSHOT_MS,
@@ -45,10 +44,12 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
     };
     const isOurs =
       (cluster.isInPlace || (await hasAdopted(context))) && (await joiningOf(context).catch(() => null)) === null;
-    if (isOurs) return { steps: [...cluster.oldServers.map(masking), joinRemaining], conclude };
+    // Only a deploy can replace the node of a lost server.
+    const ifComplete = (step: JobStep) => (cluster.lost.length > 0 ? [] : [step]);
+    if (isOurs) return { steps: [...cluster.oldServers.map(stopping), ...ifComplete(joinRemaining)], conclude };
     const joining = await joiningOf(context);
     const adoption: AdoptionContext = { cluster, joining };
-    const nodes = membersOf(context.spec).map(({ machine_id }) => machine_id);
+    const nodes = cluster.nodesOf(context.spec);
     const votesNow = votesLast(context) || cluster.isInPlace;
     const view = await onceReady(context, adoption, nodes, { voting: !votesNow });
     const others = view.members.map(({ id }) => id).filter((id) => !nodes.includes(id));
@@ -93,21 +94,21 @@ export function handOverJob(cluster: MixedCluster): Preparation<HandedOver> {
           await remember(ctx, null);
         },
       },
-      {
+      ...ifComplete({
         step: { type: 'check-as-deploy', environment: context.spec.environment },
         reason: 'from now on the stack defines this cluster',
         run: async (ctx) => void (await converge(ctx)),
-      },
+      }),
     ];
     return { steps, conclude: (ctx) => conclude(ctx, joining.members) };
   };
 }
 
-function masking(old: OldServer): JobStep {
+function stopping(old: OldServer): JobStep {
   return {
     step: { type: 'take-over-server', server: old.host.address, unit: old.record.unit },
     reason: 'in case it was started again',
-    run: () => old.stopAndMask(),
+    run: () => old.stop(),
   };
 }
 

@@ -1,4 +1,4 @@
-import { type JobContext, type JoiningRecord, membersOf, OpStateStore } from '../../cluster/index.js';
+import { type JobContext, type JoiningRecord, OpStateStore } from '../../cluster/index.js';
 import { engineCapabilities } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
@@ -45,8 +45,8 @@ export function joinOutsideJob(
     // In place, this was checked before the nodes were created.
     if (known === null && !isInPlace) await assertFits(context, view);
     const joining = { ...(known ?? (await joiningRecord(view, clusterId))), ...from, isInPlace };
-    const nodes = membersOf(spec)
-      .map(({ machine_id }) => machine_id)
+    const nodes = cluster
+      .nodesOf(spec)
       .toSorted((a, b) => Number(!cluster.alongside(a)) - Number(!cluster.alongside(b)));
     const left = await notArrived(context, view, nodes, isInPlace);
     const { t: threshold, type } = await view.engine.sealStatus();

@@ -5,7 +5,7 @@ import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine
 import { waitUntil } from '../../lib/index.js';
 import { type JoinRequest, nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
-import type { MixedCluster, MixedView } from './mixed-cluster.js';
+import type { ClusterAddress, MixedCluster, MixedView } from './mixed-cluster.js';
 
 export type RunContext = Parameters<JobStep['run']>[0];
 
@@ -14,6 +14,9 @@ export interface AdoptionContext {
   readonly cluster: MixedCluster;
   readonly joining: JoiningRecord;
 }
+
+/** What finding the leader needs of that. */
+type Located = { readonly cluster: MixedCluster; readonly joining: ClusterAddress };
 
 /**
  * Whether the machines follow without a vote until they take the cluster over, so that none of them leads before. Where
@@ -188,7 +191,7 @@ export async function awaitVotes(ctx: RunContext, adoption: AdoptionContext, nod
  * Moves leadership away from this node, if it has it. The node then stays for a moment: it forwards the requests of
  * clients that it had redirected.
  */
-export async function withOtherLeader(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<MixedView> {
+export async function withOtherLeader(ctx: RunContext, adoption: Located, node: string): Promise<MixedView> {
   const observe = () => adoption.cluster.observe(ctx, adoption.joining);
   let view = await observe();
   if (view.leader !== node) return view;
@@ -205,14 +208,14 @@ export async function withOtherLeader(ctx: RunContext, adoption: AdoptionContext
 }
 
 /** The cluster once leadership may move from this node (law 6). */
-export async function readyToMove(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<MixedView> {
+export async function readyToMove(ctx: RunContext, adoption: Located, node: string): Promise<MixedView> {
   const { leader, engine } = await ledFor(ctx, adoption, STEP_DOWN_SLEEP);
   if (leader === node) await awaitOpenRequests(ctx, node, engine);
   return await adoption.cluster.observe(ctx, adoption.joining);
 }
 
 /** Takes a member out of the Raft configuration, after its leadership. Does nothing when it is not a member. */
-export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: string): Promise<void> {
+export async function takeOut(ctx: RunContext, adoption: Located, node: string): Promise<void> {
   const observe = () => adoption.cluster.observe(ctx, adoption.joining);
   const view = await withOtherLeader(ctx, adoption, node);
   await view.engine.raft.removePeer(node);
@@ -222,7 +225,7 @@ export async function takeOut(ctx: RunContext, adoption: AdoptionContext, node: 
 }
 
 /** The cluster once its leader has been the leader for this long: a hold needs it, and leadership must not move twice in a row. */
-async function ledFor(ctx: RunContext, adoption: AdoptionContext, leastMs: number): Promise<MixedView> {
+async function ledFor(ctx: RunContext, adoption: Located, leastMs: number): Promise<MixedView> {
   const steady = async () => {
     const view = await adoption.cluster.observe(ctx, adoption.joining);
     return view.ledFor > leastMs ? view : undefined;

@@ -1,6 +1,8 @@
 import {
+  type ClusterSpec,
   type JobContext,
   type JoiningRecord,
+  membersOf,
   quorumOf,
   type RaftServer,
   toleranceInHosts,
@@ -10,13 +12,14 @@ import { EngineClient, EngineError, EngineUnreachable, type Health } from '../..
 import { waitUntil } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { OldServer } from './in-place/old-server.js';
+import type { InPlaceServers } from './in-place/servers.js';
 
 /** Time for an election. Engines that nobody tuned take up to ten seconds to notice that their leader is gone. */
 const LEADER_MS = 40_000;
 const ANSWER_MS = 2_000;
 
 /** Where a foreign cluster is, and which one it is. */
-type ClusterAddress = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
+export type ClusterAddress = Pick<JoiningRecord, 'address' | 'ca' | 'clusterId'>;
 
 /** A cluster whose members are on both sides, as the one node that leads it reports it. */
 export interface MixedView {
@@ -40,18 +43,27 @@ export interface MixedView {
  */
 export class MixedCluster {
   readonly #outside = new Map<string, EngineClient>();
+  readonly answering: InPlaceServers['answering'];
+  readonly oldServers: InPlaceServers['old'];
+  readonly lost: InPlaceServers['lost'];
+  readonly isInPlace: boolean;
 
   /**
    * @param token a root token of that cluster; it stays in the memory of this process
-   * @param oldServers its own members, if they run on the servers of our nodes. @default they run elsewhere
+   * @param servers those of our nodes, if its own members run on them. @default they run elsewhere
    */
   constructor(
     readonly token: string,
-    readonly oldServers: readonly OldServer[] = [],
-  ) {}
+    servers?: InPlaceServers,
+  ) {
+    [this.answering, this.oldServers, this.lost] = [servers?.answering ?? [], servers?.old ?? [], servers?.lost ?? []];
+    this.isInPlace = servers !== undefined;
+  }
 
-  get isInPlace(): boolean {
-    return this.oldServers.length > 0;
+  /** The IDs of our nodes, without those of lost servers. */
+  nodesOf(spec: ClusterSpec): string[] {
+    const ids = membersOf(spec).map(({ machine_id }) => machine_id);
+    return ids.filter((id) => this.lost.every(({ node }) => node !== id));
   }
 
   /** The old installation on the server of this node, if there is one. */
@@ -84,12 +96,14 @@ export class MixedCluster {
     throw new QuorateError(
       'QRT-NO-LEADER',
       `no leader of cluster ${where.clusterId} was found through ${where.address} or the machines of ${context.spec.environment}`,
-      'Check that this host reaches them and that a majority of its members runs, then run the same command again.',
+      `Check that this host reaches them and that a majority of its members runs, then run the same command again.${this.isInPlace ? ' If a server is dead, add --lost with its address.' : ''}`,
     );
   }
 
   async #find({ access }: JobContext, { address, ca, clusterId }: ClusterAddress): Promise<MixedView | undefined> {
-    const machines = (await access.platform.machines()).filter(({ state }) => state === 'running');
+    const machines = (await access.platform.machines()).filter(
+      ({ id, state }) => state === 'running' && this.lost.every(({ node }) => node !== id),
+    );
     const ours = await Promise.all(
       machines.map(async (machine) => (await access.logins.connect('operator', machine.address)).withToken(this.token)),
     );

@@ -72,7 +72,8 @@ export function removal(node: string, reason: string): JobStep {
   };
 }
 
-function declareLost(node: string): JobStep {
+/** The step that records the operator's word that a node will not come back. */
+export function declareLost(node: string): JobStep {
   return {
     step: { type: 'declare-lost', node },
     reason: 'an unreachable node may still run: only the operator can declare it lost',

@@ -16,7 +16,7 @@ export async function returnedProcesses(
   const running = (await new MachineRegistry(store).all()).filter(({ id }) =>
     nodes.some((node) => node.id === id && node.report),
   );
-  const found = opState.inPlace.servers.map(async ({ ip, unit: masked }) => {
+  const found = opState.inPlace.servers.map(async ({ ip, unit: replaced }) => {
     const host = running.find(({ address }) => ipOf(address) === ip)?.host;
     if (host === undefined) return [];
     const way = { project: dirname(paths.root), signal: AbortSignal.timeout(ANSWER_MS) };
@@ -24,7 +24,7 @@ export async function returnedProcesses(
       ({ pid, unit }): Problem => ({
         code: 'QRT-OLD-PROCESS',
         message: `${unit ?? `an engine (process ${pid})`} runs on ${host.address}, although Quorate has taken that server over`,
-        fix: `Do not unseal it: with its outdated data it could revoke leases. Switch off whatever started it, then ${unit === masked ? `stop and mask it: \`npx quorate adopt ${name} --in-place\`` : 'stop it'}.`,
+        fix: `Do not unseal it: with its outdated data it could revoke leases. Switch off whatever started it, then ${unit === replaced ? `replace it with a stand-in: \`npx quorate adopt ${name} --in-place\`` : 'stop it'}.`,
       }),
     );
   });

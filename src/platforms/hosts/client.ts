@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { type AgentChannel, connectDirectly, SshPool, tunnelChannel } from '../../channel/index.js';
 import { type MachineState, OpStateStore } from '../../cluster/index.js';
-import { type HostedNode, nodesOnHost } from '../../drivers/index.js';
+import { type HostedNode, isAbsent, nodesOnHost } from '../../drivers/index.js';
 import {
   AGENT_SOCKET,
   endOfLog,
@@ -23,7 +23,7 @@ import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
 import { listens, ReachabilityCache } from './reachability.js';
-import { hasAddress, isAbsent, Servers } from './servers.js';
+import { hasAddress, Servers } from './servers.js';
 import { Tunnels } from './tunnels.js';
 
 /** A machine boots in a second, and in minutes on an emulated processor. */

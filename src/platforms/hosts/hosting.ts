@@ -4,9 +4,11 @@ import {
   assertNotServed,
   EarlyUpload,
   type HostShell,
+  isAbsent,
   type NodeOnHost,
   newMachineId,
   nodesOnHost,
+  readFirewall,
   ServerSystem,
   ServicesNode,
 } from '../../drivers/index.js';
@@ -20,7 +22,7 @@ import { imageFileOf } from './compressed.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { assertServerCertificate } from './server-certificate.js';
-import { isAbsent, type Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 /** Makes machines in hosts and removes them. The store has a machine before its host has more than a directory of it. */
 export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['start']): Hosting {
@@ -66,7 +68,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     const id = newMachineId({ role: 'member', slot });
     const seedData = { ...request.seed, environment, role: 'member', slot, zone, image, address, machine_id: id };
     const identity = identityDocument.parse(seedData);
-    const needs = { architecture: request.architecture, addresses: [address], port: identity.services?.port };
+    const { port, loopback_listener: loopback } = identity.services ?? {};
+    const needs = { architecture: request.architecture, addresses: [address], port, loopbackPort: loopback?.port };
     await assertHostReady(shell, needs, waits ? null : address);
     const listener = identity.services?.listener;
     if (listener) await assertServerCertificate(shell, { address, listener, expected: request.client_tls ?? null });
@@ -109,6 +112,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
     assertNotServed: (host, port, signal) =>
       servers.logIn(host, (shell) => assertNotServed(shell, port, owner.name), { signal }),
+    firewall: (host, signal) => servers.logIn(host, readFirewall, { signal }),
     assertCertificate: (host, server, signal) =>
       servers.logIn(host, (shell) => assertServerCertificate(shell, server), { signal }),
     create: (request) =>

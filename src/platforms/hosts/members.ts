@@ -1,9 +1,9 @@
 // Which servers the packet filters of nodes on their servers' own addresses admit as members.
-import { blockedSources, firewallFix, type HostShell, rejectedRedirect, ServicesNode } from '../../drivers/index.js';
+import { blockedSources, firewallFix, type HostShell, isAbsent, rejectedRedirect, ServicesNode } from '../../drivers/index.js';
 import { serialized } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
-import { isAbsent, type Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 /** The IP addresses of the servers of these nodes. */
 function ipsOf(nodes: readonly EnrolledMachine[]): string[] {

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
 import { hasTerminal } from '../../lib/index.js';
-import { type Host, hasPortBlock, QuorateError } from '../../schema/index.js';
+import { type Host, hasPortBlock } from '../../schema/index.js';
 import { noMachine } from '../client.js';
 import { type EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
@@ -62,10 +62,3 @@ export class Servers {
 }
 
 export const hasAddress = ({ released, phase }: EnrolledMachine): boolean => !released && phase !== 'wiped';
-
-const ABSENT = ['QRT-HOST-UNREACHABLE', 'QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-LOGIN'];
-
-/** Whether an error says that the host cannot be logged in to: it may be off, or be another one now. */
-export function isAbsent(error: unknown): error is QuorateError {
-  return error instanceof QuorateError && ABSENT.includes(error.code);
-}

@@ -1,8 +1,8 @@
 import { Tunnel } from '../../channel/index.js';
-import { tunnelScript } from '../../drivers/index.js';
+import { isAbsent, tunnelScript } from '../../drivers/index.js';
 import { ipOf } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
-import { isAbsent, type Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 /** After a failed login the next one waits for this long: servers ban addresses that fail often. */
 const AGAIN_MS = 10_000;

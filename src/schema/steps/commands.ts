@@ -100,6 +100,7 @@ export type CommandStep =
   | { readonly type: 'take-foreign-snapshot'; readonly cluster: string }
   | { readonly type: 'remove-leader'; readonly node: string }
   | { readonly type: 'take-over-server'; readonly server: string; readonly unit: string }
+  | { readonly type: 'recover-quorum'; readonly nodes: readonly string[] }
   | { readonly type: 'restart-old-unit'; readonly server: string; readonly unit: string }
   | { readonly type: 'record-nodes'; readonly nodes: readonly string[] }
   | { readonly type: 'set-up-logins'; readonly environment: string }

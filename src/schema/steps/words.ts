@@ -136,7 +136,9 @@ const WORDS: Words = {
   'set-back-cluster': () => "restore the cluster's original settings",
   'take-foreign-snapshot': ({ cluster }) => `take a snapshot of cluster ${cluster}`,
   'remove-leader': ({ node }) => `move leadership from ${node}, and remove it`,
-  'take-over-server': ({ server, unit }) => `move the clients of ${server} to its node, and stop and mask ${unit}`,
+  'take-over-server': ({ server, unit }) =>
+    `move the clients of ${server} to its node, and replace ${unit} with a stand-in`,
+  'recover-quorum': ({ nodes }) => `restart ${nodes.join(', ')} as the only members`,
   'restart-old-unit': ({ server, unit }) => `start ${unit} on ${server}, and join it to the cluster`,
   'record-nodes': ({ nodes }) => `record the nodes ${nodes.join(', ')} in a new store`,
   'set-up-logins': ({ environment }) => `set up the logins of ${environment}`,

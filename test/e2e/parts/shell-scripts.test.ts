@@ -4,7 +4,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { SystemSsh } from '../../../src/channel/index.js';
 import { inspectServers } from '../../../src/cli/init/servers.js';
 import { EarlyUpload } from '../../../src/drivers/hosted/early-upload.js';
-import { firewallCommands, rejectedRedirect, unmatchedUfwRules } from '../../../src/drivers/hosted/firewall.js';
+import { firewallCommands, rejectedRedirect } from '../../../src/drivers/hosted/firewall/commands.js';
+import { readFirewall } from '../../../src/drivers/hosted/firewall/read.js';
 import { assertNotServed, foreignEngines } from '../../../src/drivers/hosted/foreign-engines.js';
 import { transferImage } from '../../../src/drivers/hosted/image-transfer.js';
 import { HostedMachine } from '../../../src/drivers/hosted/machine.js';
@@ -22,14 +23,17 @@ import { downloadOn, runOn } from '../../../src/image/machine/remote.js';
 import { CARRIED, installPackages } from '../../../src/image/machine/stock-packages.js';
 import { quotedWord } from '../../../src/lib/index.js';
 import { definitionsFor } from '../../../src/object-storage/ssh/script.js';
-import { rotationObstacles } from '../../../src/operations/adopt/audit-trail.js';
+import { closedSockets, rotationObstacles } from '../../../src/operations/adopt/audit-trail.js';
+import { automationOn } from '../../../src/operations/adopt/dependents/automation.js';
+import { accepts } from '../../../src/operations/adopt/in-place/client-check.js';
 import { OldServer } from '../../../src/operations/adopt/in-place/old-server.js';
+import { writePeers } from '../../../src/operations/adopt/in-place/recover-quorum.js';
 import { collectShares, sendShare } from '../../../src/operations/adopt/in-place/share-exchange.js';
 import { readChain } from '../../../src/operations/adopt/installation/certificates.js';
 import { connectFrom } from '../../../src/operations/adopt/installation/client.js';
 import { readFiles, readProcess } from '../../../src/operations/adopt/installation/process.js';
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
-import { serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
+import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
 import { cleanAndVerify, prepareForAmazon } from '../../../src/platforms/aws/image/amazon-machine.js';
 import { assertSystem } from '../../../src/platforms/aws/image/base-ami.js';
 import { assertServerCertificate } from '../../../src/platforms/hosts/server-certificate.js';
@@ -116,7 +120,7 @@ async function examineServer(shell: HostShell): Promise<void> {
     assertNotServed(shell, 8200, 'prod'),
     assertServerCertificate(shell, partial({ listener: LISTENER })),
     firewallCommands(shell, NETWORKS),
-    unmatchedUfwRules(shell, 8200),
+    readFirewall(shell),
     ...[system.bootId(), system.needsReboot(), system.automaticReboot(), system.awaitCommand()],
     ...[system.reboot('boot'), system.run('true', progress, signal)],
   );
@@ -157,15 +161,27 @@ async function sendImage(shell: HostShell): Promise<void> {
 
 async function adoptServer(shell: HostShell): Promise<void> {
   const api = { host: IP, port: 8200, tls: null };
-  const installation = { api, unit: 'vault.service', binary: PATH, raftPath: PATH, configPaths: [PATH] };
-  const old: OldServer = Reflect.construct(OldServer, [{ paths: { root: '.' } }, HOST, NAME, installation, '']);
+  const installation = { api, nodeId: 'one', unit: 'vault.service', binary: PATH, raftPath: PATH, configPaths: [PATH] };
+  const old: OldServer = Reflect.construct(OldServer, [{ host: HOST, project: '.', node: NAME }, installation, '']);
   const server = partial({ host: HOST, shell, found: { installation, process: { pid: 7 } } });
   connection.answer = (script) => (script.includes('list identity.json') ? `- ${JSON.stringify(IDENTITY)}` : '');
   await settle(
     ...[readProcess(shell, 7), readFiles(shell, [PATH, '/etc/vault.d']), readChain(shell, PATH, [PATH])],
     ...[connectFrom(shell, IP, 8200), rotationObstacles(shell, [PATH])],
     serverObstacles(partial({ port: 8200 }), [server]),
-    ...[old.stopAndMask(), old.start(['vault.db', 'raft']), old.assertStartable({ name: 'vault', version: '1.21.4' })],
+    raftNameObstacles([server], [partial({ id: 'one', address: 'one.example:8201' })]),
+    closedSockets(shell, partial({ socket: { type: 'socket', options: { socket_type: 'unix', address: PATH } } })),
+    ...[
+      automationOn(shell, installation),
+      accepts(old, IP, 8200),
+      writePeers({ id: 'one', server: old, raftDir: PATH }, []),
+    ],
+    ...[
+      old.restart(),
+      old.stop(),
+      old.start(['vault.db', 'raft']),
+      old.assertStartable({ name: 'vault', version: '1.21.4' }),
+    ],
     ...[findNodes(shell, 'prod'), readNodeFile(shell, IDENTITY, 'config/agent.json')],
   );
 
@@ -201,7 +217,14 @@ async function setUpMachine(): Promise<void> {
 /** The scripts that are stored on a server, and those in its units. */
 async function storedScripts(): Promise<string[]> {
   const files = await installedFiles('.', 'engine/bao');
-  for (const identity of [IDENTITY, identityWith({ listener: LISTENER, audit_files: ['/var/log/audit.log'] })]) {
+  for (const identity of [
+    IDENTITY,
+    identityWith({
+      listener: LISTENER,
+      audit_files: ['/var/log/audit.log'],
+      loopback_listener: { port: 8100, tls: false },
+    }),
+  ]) {
     files.push(...(await serviceFiles('.', { identity, engineFile: 'engine/bao', users: { agent: 1, engine: 2 } })));
   }
   const contents = [...files.map(({ content }) => content), unitOf(NAME)];

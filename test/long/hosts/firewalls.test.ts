@@ -51,6 +51,22 @@ describe.runIf(HAS_RIG)('firewalls that reject connections', { timeout }, () => 
     expect(await run('ss -Hltn')).not.toMatch(/:82\d\d/);
   });
 
+  test('a first deploy is refused if its nodes would not keep a rule for the client port', async () => {
+    const refusal = async (rule: string) => {
+      await setRule(rule);
+      const { exitCode, text } = await rented.quorate('deploy', '--auto-approve');
+      expect([exitCode, await run('ls /var/lib | grep quorate || true')], text).toEqual([1, '']);
+      return text.replace(/\s+/g, ' ');
+    };
+    expect(await refusal(`ip saddr ${rented.jump.address} tcp dport 8200 drop`)).toContain(
+      `QRT-HOST-FIREWALL: ${guarded.address}: its firewall refuses ${rented.jump.address}/32 on port 8200`,
+    );
+    const members = servers.map(({ address }) => address).join(', ');
+    expect(await refusal(`tcp dport { 22, 8200 } accept; ip saddr != { ${members} } tcp flags syn drop`)).toContain(
+      'but not to the ports 8210 to 8229',
+    );
+  });
+
   test('a deploy stops at a rejecting firewall, and continues without it', async () => {
     await setRule('tcp dport 8210-8229 reject');
     expect(await rented.quorate('deploy', '--auto-approve')).toMatchObject({

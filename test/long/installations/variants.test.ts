@@ -38,6 +38,11 @@ describe.runIf(HAS_RIG)('a takeover in place', { timeout: 1_800_000 }, () => {
     const site = await Takeover.start(async ({ rig }) => {
       await rig.run('one', fileScript('/etc/openbao/seal.key', key.toString('hex')));
       const configuration = `max_lease_ttl = "1000h"
+listener "tcp" {
+  address       = "127.0.0.1:8100"
+  tls_cert_file = "/opt/openbao/tls/openbao-cert.pem"
+  tls_key_file  = "/opt/openbao/tls/openbao-key.pem"
+}
 seal "static" {
   current_key_id = "2026-1"
   current_key    = "file:///etc/openbao/seal.key"
@@ -58,6 +63,8 @@ seal "static" {
     await expectOnlyInStore(site, printed, key.toString('base64'));
     expect((await site.client(three).send('POST', 'app/afterwards', { a: 1 })).status).toBe(204);
     expect(await site.old.client(one).read('sys/mounts/app/tune')).toMatchObject({ max_lease_ttl: 3_600_000 });
+    const local = `curl -sS --cacert ${site.old.layout.caFile} https://127.0.0.1:8100/v1/sys/health`;
+    expect(await site.rig.run(three.name, local)).toContain('"sealed":false');
     const count = `cat ${site.old.layout.auditLog} 2>/dev/null | grep -c app/afterwards || true`;
     const logged = () => Promise.all(site.servers.map(({ name }) => site.rig.run(name, count)));
     await expect.poll(logged, { timeout: 30_000 }).toContain('2');

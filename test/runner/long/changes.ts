@@ -20,7 +20,7 @@ export const USED_BY: readonly (readonly [paths: RegExp, shards: string])[] = [
   [/^src\/(constructs|platforms)\/azure\//, 'azure parts terraform'],
   [/^src\/(constructs|platforms)\/google\//, 'google parts terraform'],
   [/^src\/monitoring\//, 'aws manual monitoring vault vault2'],
-  [/^src\/operations\/adopt\/(in-place|preflight)\//, 'adoption aws-guides in-place installations manual'],
+  [/^src\/operations\/adopt\/(in-place|preflight)\//, 'adoption aws-guides in-place installations lost-servers manual'],
   [/^src\/operations\/compact\//, 'large manual openbao-repairs'],
   [/^src\/operations\/rehearse\//, 'adoption manual rehearse restores'],
 ];

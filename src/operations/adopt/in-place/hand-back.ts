@@ -2,7 +2,6 @@ import {
   type ClusterSpec,
   type InPlaceRecord,
   type JobContext,
-  membersOf,
   NO_OP_STATE,
   OpStateStore,
   problemError,
@@ -43,7 +42,7 @@ export function handBackJob(
   return async (context): Promise<Job<MixedReport>> => {
     const { access, spec } = context;
     const known = (await new OpStateStore(access.store).read()).joining;
-    assertUnchanged(spec, record, cluster.oldServers);
+    assertUnchanged(spec, record, cluster);
     const clusterId = known?.clusterId ?? (await adoptedId(context));
     const view = await cluster.observe(context, { ...THROUGH_SSH, clusterId });
     if (!(await view.engine.token.lookupSelf()).policies.includes('root')) throw tokenRefused(undefined);
@@ -53,10 +52,7 @@ export function handBackJob(
     for (const old of stopped) await old.assertStartable(record.engine);
     const { t: threshold, type } = await view.engine.sealStatus();
     const oldIds = cluster.oldServers.map((old) => old.record.nodeId);
-    const nodes = leavingOrder(
-      view,
-      membersOf(spec).map(({ machine_id }) => machine_id),
-    );
+    const nodes = leavingOrder(view, cluster.nodesOf(spec));
     const steps: JobStep[] = [
       ...(known === null ? [recording(joining)] : []),
       ...((await needsBridge(context, view)) ? [addingAudit(adoption)] : []),
@@ -93,18 +89,25 @@ export function handBackJob(
   };
 }
 
-async function adoptedId({ access, spec }: JobContext): Promise<string> {
+/** The ID of the cluster after a complete takeover. @throws QuorateError `QRT-JOINING` before one */
+export async function adoptedId({ access, spec }: JobContext): Promise<string> {
   const keys = await access.sealed.read();
   if (keys?.state === 'confirmed') return keys.cluster_id;
   throw problemError(takeoverProblem(spec.environment));
 }
 
-function assertUnchanged({ engine, seal }: ClusterSpec, record: InPlaceRecord, found: readonly OldServer[]): void {
-  const gone = record.servers.filter(({ ip }) => found.every((old) => old.record.ip !== ip));
+function assertUnchanged(
+  { engine, seal }: ClusterSpec,
+  record: InPlaceRecord,
+  { oldServers, lost }: MixedCluster,
+): void {
+  const known = [...oldServers.map((old) => old.record), ...lost];
+  const gone = record.servers.filter(({ ip }) => known.every((server) => server.ip !== ip));
   const [now, then] = [engine, record.engine].map(({ name, version }) => `${name} ${version}`);
   const changes = [
     ...(now === then ? [] : [`the cluster runs ${now} instead of ${then}`]),
     ...(seal.type === record.seal ? [] : [`its seal is ${seal.type} instead of ${record.seal}`]),
+    ...(oldServers.length === 0 && gone.length === 0 ? ['all of its servers are lost'] : []),
     ...gone.map(({ ip }) => `${ip} is no longer one of its servers`),
   ];
   if (changes.length === 0) return;
@@ -143,7 +146,8 @@ async function release(ctx: RunContext, adoption: AdoptionContext, inPlace: InPl
   if (engineCapabilities(spec.engine).auditByApi) await engine.audit.disable(AUDIT_DEVICE.path);
   await restoreSettings(ctx, adoption);
   await engine.autopilot.configure(inPlace.autopilot);
+  const declaredLost = adoption.cluster.lost.map(({ node }) => node);
   const reason = 'the cluster returned to its old installation';
   if (await access.sealed.read()) await access.sealed.apply({ event: 'archive', reason });
-  await new OpStateStore(access.store, () => lock.assertHeld()).write({ ...NO_OP_STATE, inPlace });
+  await new OpStateStore(access.store, () => lock.assertHeld()).write({ ...NO_OP_STATE, inPlace, declaredLost });
 }

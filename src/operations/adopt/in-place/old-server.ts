@@ -1,54 +1,58 @@
-import { dirname } from 'node:path';
-import { type ClusterSpec, type InPlaceRecord, membersOf, type OldInstallation } from '../../../cluster/index.js';
+import type { OldInstallation } from '../../../cluster/index.js';
 import { HostShell, ServicesNode } from '../../../drivers/index.js';
 import type { EngineClient } from '../../../engine/index.js';
-import type { Environment } from '../../../environment/index.js';
 import { quotedWord } from '../../../lib/index.js';
-import { MachineRegistry } from '../../../platforms/index.js';
-import { type EngineRelease, type Host, ipOf, type JoinRequest, QuorateError } from '../../../schema/index.js';
+import { type EngineRelease, type Host, hasCode, type JoinRequest, QuorateError } from '../../../schema/index.js';
 import { readChain } from '../installation/certificates.js';
 import { installationClient } from '../installation/client.js';
 import { upstreamVersion } from '../version.js';
+import { installStandIn, REMOVE_STAND_IN, RESTART } from './stand-in.js';
 
 /** An old installation is reached through SSH, and not at one address. */
 export const THROUGH_SSH = { address: 'SSH', ca: '' };
 /** Prefix of the directories into which `adopt --leave` moves outdated Raft data. */
 export const OUTDATED_DATA = 'before-quorate';
-/** `systemctl mask` refuses a unit whose own file is in /etc/systemd/system. This directory takes precedence over that. */
-const CONTROL = '/etc/systemd/system.control';
+
+/** A server with a node. */
+export interface NodeServer {
+  readonly host: Host;
+  /** The project's directory, for the login. */
+  readonly project: string;
+  readonly node: { readonly environment: string; readonly id: string; readonly address: string };
+}
+
+/** Logs in to it. @throws QuorateError of {@link HostShell.on} */
+export function onServer<T>({ host, project }: NodeServer, work: (shell: HostShell) => Promise<T>): Promise<T> {
+  return HostShell.on(host, { project, patient: true }, work).catch((cause: unknown) => {
+    if (!hasCode(cause, 'QRT-HOST-UNREACHABLE')) throw cause;
+    const fix = `Run the same command again. If that server is dead, and stays off, add --lost ${host.address}.`;
+    throw new QuorateError(cause.code, cause.message, fix, { cause });
+  });
+}
+
+export function raftAddressOf({ raftAddress, ip, api }: OldInstallation): string {
+  return raftAddress ?? `${ip}:${api.port + 1}`;
+}
 
 /** A server with an old installation and a node. Every call can be repeated, and throws the errors of {@link HostShell}. */
-export class OldServer {
+export class OldServer implements NodeServer {
+  readonly host: Host;
+  readonly project: string;
+  readonly node: NodeServer['node'];
   /** Of the old process, also while the node has its port. The caller closes it. */
   readonly engine: EngineClient;
 
   private constructor(
-    private readonly environment: Environment,
-    readonly host: Host,
-    readonly node: { readonly id: string; readonly address: string },
+    server: NodeServer,
     readonly record: OldInstallation,
     token: string,
   ) {
-    this.engine = installationClient({ host, project: projectOf(environment) }, record.api, token);
+    [this.host, this.project, this.node] = [server.host, server.project, server.node];
+    this.engine = installationClient(server, record.api, token);
   }
 
-  /** Those of the recorded servers that still have a node. */
-  static async all(
-    environment: Environment,
-    spec: ClusterSpec,
-    { servers }: InPlaceRecord,
-    token: string,
-  ): Promise<OldServer[]> {
-    const registry = new MachineRegistry(environment.store);
-    const opened = membersOf(spec).map(async ({ machine_id: id, address }) => {
-      const [record, host] = [servers.find(({ ip }) => ip === ipOf(address)), (await registry.get(id))?.host];
-      if (record === undefined || host === undefined) return [];
-      const current = await HostShell.on(host, { project: projectOf(environment) }, (shell) =>
-        withRenewed(shell, record),
-      );
-      return [new OldServer(environment, host, { id, address }, current, token)];
-    });
-    return (await Promise.all(opened)).flat();
+  static async open(server: NodeServer, record: OldInstallation, token: string): Promise<OldServer> {
+    return new OldServer(server, await onServer(server, (shell) => withRenewed(shell, record)), token);
   }
 
   /** How the node on this server asks the old process to join. */
@@ -60,18 +64,22 @@ export class OldServer {
 
   /** See {@link ServicesNode.holdClients}. */
   async holdClients(isOn: boolean): Promise<void> {
-    const name = { environment: this.environment.name, id: this.node.id };
-    await this.#on((shell) => new ServicesNode(shell, name).holdClients(isOn));
+    await onServer(this, (shell) => new ServicesNode(shell, this.node).holdClients(isOn));
   }
 
-  /** Leaves the unit's files and its links for the boot as they are. */
-  async stopAndMask(): Promise<void> {
-    // After the reload systemd no longer knows the unit's KillSignal and ExecStop.
-    const script = `systemctl --quiet --no-reload mask "$unit" 2>/dev/null || { mkdir -p ${CONTROL}; ln -sf /dev/null "${CONTROL}/$unit"; }
-systemctl stop "$unit"
-systemctl daemon-reload
-sync /etc/systemd/system*/`;
-    await this.#run('stop and mask', script);
+  /** Whether the old process is unsealed, and is not being stopped. */
+  async isServing(): Promise<boolean> {
+    const state = await this.#run('check', 'systemctl show -p SubState --value "$unit"');
+    return state.trim() === 'running' && (await this.engine.sealStatus().catch(() => undefined))?.sealed === false;
+  }
+
+  /** Stops the old process, and gives its unit a stand-in. The unit's own files and links stay as they are. */
+  async stop(): Promise<void> {
+    await this.#run('stop', installStandIn(this.record.api));
+  }
+
+  async restart(): Promise<void> {
+    await this.#run('restart', RESTART);
   }
 
   /** @param outdated what is first moved from its Raft directory to a new subdirectory */
@@ -79,12 +87,7 @@ sync /etc/systemd/system*/`;
     const moving = `cd ${quotedWord(this.record.raftPath)}
 kept=$(mktemp -d ${OUTDATED_DATA}-$(date +%F)-XXXX)
 for name in ${outdated.join(' ')}; do [ ! -e $name ] || mv $name $kept; done`;
-    const script = `${outdated.length > 0 ? moving : ''}
-rm -f "${CONTROL}/$unit"
-systemctl --quiet unmask "$unit"
-systemctl reset-failed "$unit" 2>/dev/null || true
-systemctl start --no-block "$unit"`;
-    await this.#run('start', script);
+    await this.#run('start', `${outdated.length > 0 ? moving : ''}\n${REMOVE_STAND_IN}`);
   }
 
   /** @throws QuorateError `QRT-ADOPT` when its files were deleted, or its package was upgraded */
@@ -109,15 +112,9 @@ setpriv $(stat -Lc '--reuid %u --regid %g' ${file}) --clear-groups env -i HOME=/
 
   #run(verb: string, script: string): Promise<string> {
     const { unit } = this.record;
-    return this.#on((shell) => shell.run(`${verb} ${unit}`, `unit=${quotedWord(unit)}\n${script}`));
-  }
-
-  #on<T>(work: (shell: HostShell) => Promise<T>): Promise<T> {
-    return HostShell.on(this.host, { project: projectOf(this.environment), patient: true }, work);
+    return onServer(this, (shell) => shell.run(`${verb} ${unit}`, `unit=${quotedWord(unit)}\n${script}`));
   }
 }
-
-const projectOf = ({ paths }: Environment) => dirname(paths.root);
 
 /** Also trusts the certificate that the server has now. */
 async function withRenewed(shell: HostShell, record: OldInstallation): Promise<OldInstallation> {

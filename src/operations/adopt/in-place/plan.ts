@@ -37,7 +37,11 @@ export async function planTakeover(
   const { engine, seal, api } = first.installation;
   const client = installationClient({ host: first.host, project }, api, token);
   try {
-    const servers = found.map(({ ip, installation }) => recordOf(ip, installation));
+    const peers = await client.raft.configuration();
+    const servers = found.map(({ ip, installation }) => ({
+      ...recordOf(ip, installation),
+      raftAddress: peers.find(({ node_id }) => node_id === installation.nodeId)?.address,
+    }));
     const record: InPlaceRecord = { engine, seal, autopilot: await client.autopilot.configuration(), servers };
     return { record, steps: takeoverSteps(environment, listed, servers, (await client.autopilot.state()).leader) };
   } finally {

@@ -2,6 +2,7 @@
 // and a removed member answers that it is sealed. So a process stops first, and is removed directly afterwards.
 import { type AdoptionContext, type RunContext, readyToMove, takeOut, withOtherLeader } from '../members.js';
 import { type MixedView, survivesStop } from '../mixed-cluster.js';
+import { brokenPaths, servedPaths } from './client-check.js';
 import type { OldServer } from './old-server.js';
 
 /**
@@ -9,6 +10,9 @@ import type { OldServer } from './old-server.js';
  *
  * An old leader is not asked to step down: it would redirect its open connections to themselves, which the Go client
  * takes for a success. It transfers leadership as it stops.
+ *
+ * @throws QuorateError `QRT-HOST-FIREWALL` when the node does not serve a client that the old process serves. That
+ * process has the port again then
  */
 export async function takeOverServer(
   ctx: RunContext,
@@ -17,12 +21,26 @@ export async function takeOverServer(
   before: MixedView,
 ): Promise<void> {
   const { nodeId } = old.record;
+  const agent = await ctx.access.platform.agent(old.node.id);
+  const returnPort = async () => {
+    await agent.setAdmitted(false);
+    await old.holdClients(false);
+  };
+  const isServing = before.members.some(({ id }) => id === nodeId) && (await old.isServing());
+  // An interrupted run may have moved the port already.
+  if (isServing) await returnPort();
+  const paths = isServing ? await servedPaths(ctx, adoption, old) : [];
   const view = before.leader === nodeId ? await readyToMove(ctx, adoption, nodeId) : before;
+  await agent.setAdmitted(true);
+  const failure = await brokenPaths(ctx, old, paths);
+  if (failure) {
+    await returnPort();
+    throw failure;
+  }
   await old.holdClients(true);
   if (!survivesStop(view, nodeId)) await takeOut(ctx, adoption, nodeId);
-  await old.stopAndMask();
+  await old.stop();
   await takeOut(ctx, adoption, nodeId);
-  await (await ctx.access.platform.agent(old.node.id)).setAdmitted(true);
   await old.holdClients(false);
 }
 

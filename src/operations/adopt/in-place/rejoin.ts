@@ -26,7 +26,7 @@ export async function rejoin(
   const { engine, record } = old;
   const observe = () => adoption.cluster.observe(ctx, adoption.joining);
   // It may be completing the join of an interrupted run.
-  await old.stopAndMask();
+  await old.stop();
   const view = await observe();
   const isVoter = view.members.some(({ id, voter }) => id === record.nodeId && voter);
   if (!isVoter) await view.engine.raft.removePeer(record.nodeId);
@@ -41,7 +41,7 @@ export async function rejoin(
     });
     if (state === 'current') return;
     ctx.progress(`${record.unit} has replayed its earlier removal, and is restarted`);
-    await old.stopAndMask();
+    await old.stop();
     await old.start(['raft']);
   }
   throw notReached(old, 'keeps concluding that it was removed');

@@ -49,7 +49,9 @@ const OPTIONS: readonly (readonly [attribute: RegExp, option: string, Convert])[
 
 /** As `NAME=VALUE`: what the stack has in another form, what each node has of its own, and what nodes have anyway. */
 const COVERED = [
-  /^(api_addr|cluster_addr|ui|disable_standby_reads|pid_file|telemetry|seal\.\w+|seal\.\w+\.disabled)=/,
+  /^(api_addr|cluster_addr|cluster_name|ui|disable_standby_reads|pid_file|telemetry|seal\.\w+|seal\.\w+\.disabled)=/,
+  // Listed with what depends on the installation.
+  /^service_registration\b/,
   /^storage.raft.(path=|node_id=|retry_join|performance_multiplier=)/,
   /^listener.tcp.(address|cluster_address|tls_disable|tls_cert_file|tls_key_file|tls_client_ca_file)=/,
   /^(disable_mlock|telemetry.disable_hostname)=(true|1)$/,
@@ -68,7 +70,6 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   [/^log_(file|rotate)/, 'read the log with `quorate logs`'],
   [/^plugin/, 'plugins belong in `image.plugins`; the plan prints the entries of those in use'],
   [/^audit\.(?!(file|socket|syslog)\.)/, 'unless it holds a secret, copy its stanza to the option `configuration`'],
-  [/^service_registration/, 'nodes will not register there; register the servers with a check of /v1/sys/health'],
   [/proxy_protocol_behavior/, "list the proxy's addresses in the option `proxyProtocol`"],
   [/^seal/, "a stack's seal has no such option"],
 ];
@@ -77,7 +78,9 @@ const VARIABLES = /^(VAULT_|BAO_|AWS_|AZURE_|GOOGLE_|GO[A-Z]+$|SSL_CERT_)/;
 export function carryOver({ installation, settings, process }: Omit<Discovery, 'seal'>): CarriedOver {
   const ofSeal = sealSources(installation.seal);
   const { cluster, left } = clusterOf({ installation, settings, process });
-  let [options, configuration]: [Tree, Tree] = [{}, {}];
+  const named = engineOptions.safeParse({ cluster_name: installation.clusterName }).data;
+  let [options, configuration]: [Tree, Tree] = [{ ...named }, {}];
+  if (!named && installation.clusterName) left.push('cluster_name: `clusterName` takes printable ASCII characters');
   const rank = ([name]: readonly [string, Setting]) => OPTIONS.findIndex(([attribute]) => attribute.test(name));
   const latest = new Map(settings.all.map((one) => [one.path.join('.'), withPlainBoolean(one)]));
   for (const [name, { path, value }] of [...latest].sort((a, b) => rank(a) - rank(b))) {
@@ -109,7 +112,6 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
   const isKnown = (name: string) => known.includes(name) || known.includes(name.replace(/^BAO_/, 'VAULT_'));
   const variables = Object.keys(process.env).filter((name) => VARIABLES.test(name) && !isKnown(name));
   left.push(
-    ...settings.otherListeners.map((address) => `the listener on ${address}: nodes have one listener for clients`),
     ...variables.map((name) => `${name}: nodes get no environment variables`),
     ...process.flags.flatMap(([name]) => (/^(config$|log-)/.test(name) ? [] : `-${name}: nodes get no flags`)),
   );

@@ -14,10 +14,28 @@ cat <&0 >&3 &
 wait -n
 kill $(jobs -p) 2>/dev/null`;
 
-/** A TCP connection that the server opens, and that no node redirects. */
-export function connectFrom(shell: HostShell, host: string, port: number): Promise<Duplex> {
+/** A TCP connection that the server opens. No node redirects it, unless it is opened `asClient`. */
+export function connectFrom(shell: HostShell, host: string, port: number, { asClient = false } = {}): Promise<Duplex> {
   const words = [RELAY, host, `${port}`, TUNNEL_GREETING].map(quotedWord).join(' ');
-  return streamOver(shell.spawn(`exec setpriv --regid ${UNREDIRECTED_GID} --clear-groups bash -c ${words}`));
+  const group = asClient ? '' : `setpriv --regid ${UNREDIRECTED_GID} --clear-groups `;
+  return streamOver(shell.spawn(`exec ${group}bash -c ${words}`));
+}
+
+/** A client that verifies an installation's certificate on these connections. @param name of the server, without TLS */
+export function clientOver(
+  dial: () => Promise<Duplex>,
+  { port, tls }: InstalledApi,
+  name: string,
+  token?: string,
+): EngineClient {
+  return new EngineClient({
+    address: tls ? `https://${tls.servername}:${port}` : `http://${name}:${port}`,
+    allowHttp: true,
+    ...(tls && { tls: { ca: tls.ca } }),
+    dial,
+    token: () => token,
+    slowness: 3,
+  });
 }
 
 /**
@@ -28,17 +46,11 @@ export function connectFrom(shell: HostShell, host: string, port: number): Promi
  */
 export function installationClient(
   server: HostShell | { readonly host: Host; readonly project: string },
-  { host, port, tls }: InstalledApi,
+  api: InstalledApi,
   token?: string,
 ): EngineClient {
-  const relay = (shell: HostShell) => connectFrom(shell, host, port);
-  return new EngineClient({
-    address: tls ? `https://${tls.servername}:${port}` : `http://${server.host.address}:${port}`,
-    allowHttp: true,
-    ...(tls && { tls: { ca: tls.ca } }),
-    dial: () =>
-      server instanceof HostShell ? relay(server) : HostShell.on(server.host, { project: server.project }, relay),
-    token: () => token,
-    slowness: 3,
-  });
+  const relay = (shell: HostShell) => connectFrom(shell, api.host, api.port);
+  const dial = () =>
+    server instanceof HostShell ? relay(server) : HostShell.on(server.host, { project: server.project }, relay);
+  return clientOver(dial, api, server.host.address, token);
 }

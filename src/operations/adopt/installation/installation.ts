@@ -19,6 +19,8 @@ export interface Installation {
   readonly raftPath: string;
   readonly nodeId: string;
   readonly engine: EngineRelease;
+  /** Its `cluster_name`, or else the name that it has generated. Null while it is sealed and has none. */
+  readonly clusterName: string | null;
   /** `shamir`, or the type of its auto-seal. */
   readonly seal: string;
   readonly api: InstalledApi;

@@ -37,7 +37,7 @@ export async function discover(shell: HostShell): Promise<Discovery | null> {
   if (running === undefined) return null;
   assertNo(shell, processObstacle(engines));
   const process = await readProcess(shell, running.pid);
-  const settings = await readSettings(shell, process);
+  const settings = await readSettings(shell, configPathsOf(process), process);
   assertNo(shell, settingsObstacle(settings));
   const { api, ...listener } = await readListener(shell, settings, process);
   const raftPath = posix.resolve(process.cwd, settings.get('storage.raft.path') ?? '');
@@ -51,7 +51,7 @@ export async function discover(shell: HostShell): Promise<Discovery | null> {
     configPaths: configPathsOf(process),
     raftPath,
     nodeId: settings.get('storage.raft.node_id') ?? (await generatedNodeId(shell, raftPath)),
-    ...(await askEngine(shell, api)),
+    ...(await askEngine(shell, api, settings)),
     api,
     ...listener,
     apiAddr: /^https?:[^{]+$/.test(apiAddr) && URL.canParse(apiAddr) ? new URL(apiAddr).origin : null,
@@ -71,8 +71,13 @@ function assertNo(shell: HostShell, obstacle: Obstacle | null): void {
   if (obstacle) throw refusal(shell, obstacle);
 }
 
-async function readSettings(shell: HostShell, process: EngineProcess): Promise<Settings> {
-  const items = [...(await readFiles(shell, configPathsOf(process)))].flatMap(([path, bytes]) => {
+/** @throws QuorateError `QRT-ADOPT` when a file is invalid */
+export async function readSettings(
+  shell: HostShell,
+  paths: readonly string[],
+  process: Pick<EngineProcess, 'env' | 'flags'>,
+): Promise<Settings> {
+  const items = [...(await readFiles(shell, paths))].flatMap(([path, bytes]) => {
     try {
       return configurationItems(textOf(bytes).replaceAll('\r\n', '\n'));
     } catch (error) {
@@ -121,12 +126,17 @@ async function readListener(shell: HostShell, settings: Settings, process: Engin
 }
 
 /** The binary on the disk may be newer than the process, and the environment may choose the seal. */
-async function askEngine(shell: HostShell, api: InstalledApi): Promise<Pick<Installation, 'engine' | 'seal'>> {
+async function askEngine(
+  shell: HostShell,
+  api: InstalledApi,
+  settings: Settings,
+): Promise<Pick<Installation, 'engine' | 'seal' | 'clusterName'>> {
   const client = installationClient(shell, api);
   try {
     const [seal, enterprise] = [await client.sealStatus(), (await client.health()).body?.enterprise];
     assertNo(shell, engineObstacle(enterprise, seal));
-    return { engine: releaseOf({ enterprise, seal }), seal: seal.type };
+    const clusterName = settings.get('cluster_name') || seal.cluster_name || null;
+    return { engine: releaseOf({ enterprise, seal }), seal: seal.type, clusterName };
   } catch (error) {
     if (!(error instanceof EngineUnreachable || error instanceof EngineError)) throw error;
     const fix =

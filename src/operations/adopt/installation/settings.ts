@@ -23,14 +23,23 @@ export const OVERRIDES: Readonly<Record<string, string>> = {
 export const isTrue = (value: string | undefined) => /^(1|t|true)$/i.test(value ?? '');
 export const isLoopback = (address: string) => /^(127\.|localhost\b|\[?::1\b)/.test(address);
 
+/** A listener other than the one for clients. */
+export interface OtherListener {
+  /** `tcp` or `unix`. */
+  readonly type: string;
+  readonly address: string;
+  readonly port: number;
+  /** By their path below the listener. */
+  readonly attributes: Readonly<Record<string, string>>;
+}
+
 const DEFAULT_ADDRESS = '127.0.0.1:8200';
 
 /** What an engine runs with. Of its listeners, it has the one that clients use; of its seals, the enabled one. */
 export class Settings {
   /** Later ones override earlier ones. */
   readonly all: readonly Setting[];
-  /** The addresses of the other listeners. */
-  readonly otherListeners: readonly string[];
+  readonly otherListeners: readonly OtherListener[];
   readonly storage: string | undefined;
 
   constructor(items: readonly HclItem[], process: Pick<EngineProcess, 'env' | 'flags'>) {
@@ -48,7 +57,7 @@ export class Settings {
     ];
     const main = clientListener(listeners, `${others.findLast(({ path }) => path[0] === 'api_addr')?.value}`);
     this.all = [...others, ...(main ? flattened(main) : [])];
-    this.otherListeners = listeners.filter((one) => one !== main).map(addressOf);
+    this.otherListeners = listeners.filter((one) => one !== main).map(otherListener);
     this.storage = items.findLast(({ keys: [name] }) => name === 'storage' || name === 'backend')?.keys[1];
   }
 
@@ -82,6 +91,12 @@ function attribute(block: HclItem, name: string): string | undefined {
 
 const addressOf = (listener: HclItem) => attribute(listener, 'address') ?? DEFAULT_ADDRESS;
 const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1] ?? 443);
+
+function otherListener(item: HclItem): OtherListener {
+  const attributes = flattened(item).map(({ path, value }) => [path.slice(2).join('.'), `${value}`]);
+  const address = addressOf(item);
+  return { type: item.keys[1] ?? '', address, port: portOf(address), attributes: Object.fromEntries(attributes) };
+}
 
 /** Prefers one that other hosts reach, then the one on the port of `api_addr`. */
 function clientListener(listeners: readonly HclItem[], apiAddr: string): HclItem | undefined {

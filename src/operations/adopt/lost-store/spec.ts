@@ -41,8 +41,13 @@ export function recoveredSpec(configuration: unknown, nodes: readonly FoundNode[
     ...differing(newest.configuration, nodeConfigurationOf(spec, newest.identity.machine_id, { secondLeads: false })),
     ...members.flatMap(({ identity: { services }, server: { listener } }) =>
       differing(
-        { port: services?.port, audit_files: services?.audit_files ?? [], listener: services?.listener },
-        { port: stack.port, audit_files: stack.audit_files, listener },
+        {
+          port: services?.port,
+          audit_files: services?.audit_files ?? [],
+          listener: services?.listener,
+          loopback_listener: services?.loopback_listener,
+        },
+        { port: stack.port, audit_files: stack.audit_files, listener, loopback_listener: stack.loopback_listener },
       ),
     ),
     ...droppedNetworks(newest, stack.admitted),

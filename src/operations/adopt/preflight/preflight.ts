@@ -5,12 +5,14 @@ import {
   sealCredentials,
   storedCredentials,
 } from '../../../custody/index.js';
-import { HostShell } from '../../../drivers/index.js';
+import { HostShell, readFirewall, redirectsClients } from '../../../drivers/index.js';
 import { type EngineClient, EngineError } from '../../../engine/index.js';
 import { type Environment, openEnvironment } from '../../../environment/index.js';
-import { BLOCK_PORTS, credentialsIdOf, pluginLabel, QuorateError } from '../../../schema/index.js';
-import { auditTrail } from '../audit-trail.js';
+import { blocksOn, credentialsIdOf, listenerOf, pluginLabel, QuorateError } from '../../../schema/index.js';
+import { auditTrail, OWN_AUDIT_LOG } from '../audit-trail.js';
 import { clusterObstacles, type Obstacle, obstaclesAmong } from '../compatibility.js';
+import { type Dependent, merged } from '../dependents/dependent.js';
+import { auditSettingsOf, dependentsOn } from '../dependents/survey.js';
 import { carryOver, leftBehind } from '../installation/carry-over.js';
 import { installationClient } from '../installation/client.js';
 import { type Discovery, discover } from '../installation/read.js';
@@ -19,11 +21,16 @@ import { tokenRefused } from '../mixed-cluster.js';
 import { lackedByImage, neededPlugins, stackEntry } from '../plugins.js';
 import { type RehearsalRequest, rehearseTakeover } from './rehearsal.js';
 import { memberObstacles, stackObstacles } from './rules.js';
-import { type Reached, serverObstacles } from './servers.js';
-import { type PlannedStack, plannedStack } from './stack.js';
+import { type Reached, raftNameObstacles, serverObstacles } from './servers.js';
+import { assertMaySkip, copyObstacles } from './skipping.js';
+import { clientAccessOf, type PlannedStack, plannedStack } from './stack.js';
 
 /** Seconds for which the token has to stay valid. */
 const TOKEN_TTL = 1800;
+
+const REDIRECT_PORTS = blocksOn('0.0.0.0')
+  .map((block) => listenerOf(block, 'redirected').port)
+  .join(' and ');
 
 interface PreflightRequest extends Pick<RehearsalRequest, 'project' | 'env' | 'progress' | 'signal'> {
   /** Of the synthesized stack. */
@@ -34,7 +41,9 @@ interface PreflightRequest extends Pick<RehearsalRequest, 'project' | 'env' | 'p
 }
 
 interface Preflight {
-  /** Lines for the plan. */
+  /** What relies on the old installation; what stops comes first. */
+  readonly dependents: readonly Dependent[];
+  /** Further lines for the plan. */
   readonly notes: readonly string[];
   /** Stores the secret of an auto-seal. For after the approval, and before the deploy. */
   prepare(): Promise<void>;
@@ -43,14 +52,18 @@ interface Preflight {
 /** @throws QuorateError `QRT-ADOPT` with every obstacle and its fix; `QRT-WRONG-SHARE`; those of logins and downloads */
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const stack = plannedStack(request.configuration);
-  const logIn = async (shells: readonly Omit<Reached, 'found'>[]): Promise<Preflight> => {
+  const logIn = async (shells: readonly Omit<Reached, 'found' | 'firewall'>[]): Promise<Preflight> => {
     const next = stack.servers[shells.length];
     if (next)
       return await HostShell.on(next.host, { project: request.project }, (shell) =>
         logIn([...shells, { ...next, shell }]),
       );
-    const servers = await Promise.all(shells.map(async (one) => ({ ...one, found: await discover(one.shell) })));
-    return await check(request, stack, servers);
+    const servers = shells.map(async (server) => {
+      const found = await discover(server.shell);
+      const firewall = clientAccessOf(stack, server, await readFirewall(server.shell), found?.installation.api);
+      return { ...server, found, firewall };
+    });
+    return await check(request, stack, await Promise.all(servers));
   };
   request.progress('reading the installations');
   return await logIn([]);
@@ -58,8 +71,10 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
 
 async function check(request: PreflightRequest, stack: PlannedStack, servers: readonly Reached[]): Promise<Preflight> {
   const environment = openEnvironment(request.project, stack.environment);
-  const running = servers.flatMap(({ host: { address }, shell, found }) =>
-    found ? { address, shell, ...found, client: installationClient(shell, found.installation.api, request.token) } : [],
+  const running = servers.flatMap(({ host: { address }, shell, found, firewall }) =>
+    found
+      ? { address, shell, firewall, ...found, client: installationClient(shell, found.installation.api, request.token) }
+      : [],
   );
   try {
     assertAlike(running);
@@ -68,12 +83,7 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
     if (active === undefined) throw refusal([running.length > 0 ? NO_LEADER : NOTHING_RUNS]);
     const leader = active.client;
     const devices = await leader.audit.list();
-    const {
-      engine,
-      audit_files: auditFiles,
-      engine_options: { configuration },
-    } = stack;
-    const audit = auditTrail(devices, { engine, auditFiles, configuration });
+    const audit = auditTrail(devices, auditSettingsOf(stack));
     request.progress('checking members, plugins, disk space, firewalls and certificates');
     const found = await Promise.all([
       audit.obstacles.map(({ problem, fix }): Obstacle => [problem, fix]),
@@ -84,18 +94,26 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
     ]);
     if (found.flat().length > 0) throw refusal(found.flat());
     const { secret, prepare } = await sealSecret(stack, active, environment);
+    // Before any holder is asked for a share.
+    assertMaySkip(stack.engine, copyObstacles(stack, secret));
     const shares = stack.seal.type === 'shamir' ? await request.shares((await leader.sealStatus()).t) : [];
-    const left = leftBehind(running.map((one) => [one.address, carryOver(one)]));
+    const left = leftBehind(running.map((one) => [one.address, carryOver(one)])).map((line) => line.split(': ')[0]);
+    request.progress('listing what depends on the installation');
+    const dependents = merged(
+      await Promise.all(running.map(async (one) => [one.address, await dependentsOn(one, stack, devices)] as const)),
+    );
     const notes = [
       ...(await rehearseTakeover({ ...request, stack, leader, shell: active.shell, shares, secret })),
       ...(secret && secret === active.seal.secret
         ? [`The seal's secret is copied from ${active.address} to the store.`]
         : []),
-      ...audit.notes,
-      `Firewalls have to treat TCP ports ${BLOCK_PORTS.first} to ${BLOCK_PORTS.last} like port ${stack.port}: redirected clients use them too, unless \`apiAddress\` is a URL. Nodes serve only IPv4.`,
-      ...left.map((line) => `Not carried over by init: ${line}`),
+      OWN_AUDIT_LOG,
+      ...(stack.servers.some(({ listener }) => redirectsClients(listener))
+        ? [`A firewall outside the servers has to admit redirected clients to TCP ports ${REDIRECT_PORTS}.`]
+        : []),
+      ...(left.length > 0 ? [`Other settings that are not carried over: ${left.join(', ')}.`] : []),
     ];
-    return { notes, prepare };
+    return { dependents, notes, prepare };
   } catch (error) {
     throw error instanceof EngineError && error.status === 403 ? tokenRefused(error) : error;
   } finally {
@@ -141,6 +159,7 @@ async function apiObstacles(
   return [
     ...clusterObstacles(stack.engine, { policies, members, mounts }),
     ...memberObstacles(servers, members),
+    ...(await raftNameObstacles(servers, members)),
     ...obstaclesAmong([
       [
         ttl > 0 && ttl < TOKEN_TTL,

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import type { RaftServer } from '../../../cluster/index.js';
 import { releaseName } from '../../../engine/index.js';
-import { isWithin } from '../../../schema/index.js';
+import { engineOptions, isWithin } from '../../../schema/index.js';
 import { type Obstacle, obstaclesAmong } from '../compatibility.js';
 import type { Discovery } from '../installation/read.js';
 import { isLoopback } from '../installation/settings.js';
@@ -16,7 +16,9 @@ const FREE = ['ca_cert', 'client_id', 'environment', 'lib'];
 
 /** What clients or the running members would notice. */
 export function stackObstacles(stack: PlannedStack, { installation, settings, seal }: Discovery): Obstacle[] {
-  const { engine, api, certificate } = installation;
+  const { engine, api, certificate, clusterName } = installation;
+  const ownName = stack.engine_options.cluster_name ?? stack.name;
+  const keptName = engineOptions.safeParse({ cluster_name: clusterName }).data?.cluster_name ?? ownName;
   const wanted: Readonly<Record<string, string | undefined>> = stack.seal;
   const bare = (text = '') => text.replace(/\/$/, '');
   const differing = Object.keys(seal.options).filter(
@@ -40,6 +42,11 @@ export function stackObstacles(stack: PlannedStack, { installation, settings, se
       installation.seal === stack.seal.type && differing.length > 0,
       `the stack's seal has another ${differing.join(', ')} than the servers`,
       'Specify the same key as their configuration.',
+    ],
+    [
+      keptName !== ownName,
+      `its metrics have the cluster name ${keptName}, and those of the nodes would have ${ownName}`,
+      `Set the engine's option \`clusterName: ${JSON.stringify(keptName)}\`.`,
     ],
     [
       api.port !== stack.port,

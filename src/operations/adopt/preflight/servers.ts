@@ -1,21 +1,24 @@
 // Whether each server can run a node alongside its installation, and pass its clients on to it.
+import { isIP } from 'node:net';
+import type { RaftServer } from '../../../cluster/index.js';
 import {
   blockedSources,
+  type ClientAccess,
   firewallFix,
   type HostShell,
   hostProblems,
   missingNft,
   rejectedRedirect,
-  unmatchedUfwRules,
 } from '../../../drivers/index.js';
 import { quotedWord } from '../../../lib/index.js';
 import { rotationObstacles } from '../audit-trail.js';
 import { type Obstacle, obstaclesAmong } from '../compatibility.js';
+import { isLoopback } from '../installation/settings.js';
 import { clientObstacles, type Surveyed } from './rules.js';
 import type { PlannedStack } from './stack.js';
 
-/** A surveyed server with its login. */
-export type Reached = Surveyed & { readonly shell: HostShell };
+/** A surveyed server with its login and its firewall. */
+export type Reached = Surveyed & { readonly shell: HostShell; readonly firewall: ClientAccess };
 
 /** For the image, and for the agent and an empty engine. */
 const BASE_MIB = { disk: 1024, memory: 256 };
@@ -78,7 +81,7 @@ ${ofEngine ?? ''}`;
 }
 
 async function hostObstacles(
-  { image, port, audit_files }: PlannedStack,
+  { image, port, audit_files, access, loopback_listener }: PlannedStack,
   server: Reached,
   all: readonly Reached[],
 ): Promise<Obstacle[]> {
@@ -87,6 +90,7 @@ async function hostObstacles(
     architecture: image.architecture,
     addresses,
     port,
+    loopbackPort: loopback_listener?.port,
     adopts: server.found !== null,
   });
   const problems =
@@ -99,14 +103,37 @@ async function hostObstacles(
         ].flat();
   if (problems.length > 0) return problems.map(({ problem, fix }) => [problem, fix]);
   const others = all.filter((one) => one !== server);
-  const [blocked, commands] = [await blockedSources(server, others), await unmatchedUfwRules(shell, port)];
+  const blocked = await blockedSources(server, others);
   const fix = blocked.length > 0 ? await firewallFix(shell, blocked) : '';
-  return obstaclesAmong([
-    [blocked.length > 0, `${blocked.join(' and ')} cannot connect to the ports of its node`, fix],
-    [
-      commands.length > 0,
-      `ufw would reject clients once port ${port} leads to the node`,
-      `As root:\n${commands.join('\n')}`,
-    ],
-  ]);
+  // A server without an installation has no clients to keep, unless its firewall expects some.
+  const clients = server.found || server.firewall.hasPortRules ? server.firewall.problems(access) : [];
+  return [
+    ...obstaclesAmong([[blocked.length > 0, `${blocked.join(' and ')} cannot connect to the ports of its node`, fix]]),
+    ...clients.map(({ problem, fix }): Obstacle => [problem, fix]),
+  ];
+}
+
+/** Raft addresses with a name that does not lead to its member from every server, as a node there would resolve it. */
+export async function raftNameObstacles(
+  servers: readonly Pick<Reached, 'host' | 'ip' | 'found' | 'shell'>[],
+  members: readonly RaftServer[],
+): Promise<Obstacle[]> {
+  const attempts = members.flatMap(({ id, address }) => {
+    const [, name = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+    const target = servers.find(({ found }) => found?.installation.nodeId === id);
+    return isIP(name) || target === undefined ? [] : servers.map((from) => ({ id, name, port, target, from }));
+  });
+  const obstacles: Obstacle[] = [];
+  for (const { id, name, port, target, from } of attempts) {
+    const script = `getent ahostsv4 ${quotedWord(name)} | awk 'NR == 1 { print $1 }'
+if timeout 3 bash -c ': <> "/dev/tcp/$0/$1"' ${quotedWord(name)} ${port} 2>/dev/null; then echo accepted; fi`;
+    const [resolved = '', answer] = (await from.shell.run(`resolve ${name}`, script)).split('\n');
+    const isRight = resolved === target.ip || (from === target && isLoopback(resolved));
+    if (isRight && answer === 'accepted') continue;
+    obstacles.push([
+      `${from.host.address}: the Raft address ${name}:${port} of ${id} ${resolved ? `resolves to ${resolved}, where a node would not reach it` : 'does not resolve'}`,
+      `Let ${name} resolve to ${target.ip} on that server, for example in /etc/hosts.`,
+    ]);
+  }
+  return obstacles;
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ClientAccess, type Firewall } from '../../../drivers/index.js';
 import {
   architecture,
   cataloguePlugin,
@@ -10,6 +11,7 @@ import {
   host,
   imageForm,
   ipOf,
+  loopbackListener,
   QuorateError,
   sealConfiguration,
   USUAL_ARCHITECTURE,
@@ -37,12 +39,18 @@ const server = z
   }));
 
 const seed = z.object({
-  services: z.object({ port: z.number(), audit_files: z.array(z.string()).default([]) }),
+  services: z.object({
+    port: z.number(),
+    named: z.boolean(),
+    audit_files: z.array(z.string()).default([]),
+    loopback_listener: loopbackListener.optional(),
+  }),
   access: z.record(z.string(), z.array(z.string())),
 });
 
 const cluster = z.object({
   environment: z.string(),
+  name: z.string(),
   engine: engineRelease,
   seal: z.preprocess(
     ({ type, options }: { type: string; options?: object }) => ({ type, ...options }),
@@ -85,6 +93,7 @@ const synthesized = z
       ...resource.quorate_image,
       ...services,
       servers: locals.quorate_hosts,
+      access,
       /** All networks that may connect to the clients' port. */
       admitted: Object.values(access).flat(),
     };
@@ -92,6 +101,23 @@ const synthesized = z
 
 /** What a takeover needs to know of a stack before anything is deployed. */
 export type PlannedStack = z.infer<typeof synthesized>;
+
+/** What a server's firewall does with the stack's clients. @param api the listener of its old installation, if it has one */
+export function clientAccessOf(
+  { port, named, servers }: PlannedStack,
+  { ip, listener }: PlannedStack['servers'][number],
+  firewall: Firewall,
+  api?: { readonly host: string },
+): ClientAccess {
+  return new ClientAccess(firewall, {
+    port,
+    named,
+    listener,
+    ip,
+    bound: api?.host,
+    servers: servers.map((one) => one.ip),
+  });
+}
 
 /** @throws QuorateError `QRT-ADOPT` unless its nodes run on the servers' own addresses */
 export function plannedStack(configuration: unknown): PlannedStack {

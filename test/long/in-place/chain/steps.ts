@@ -7,9 +7,9 @@ import { linesOf } from '../../../support/manual/pages.js';
 import { footprintOf } from '../../../support/platforms/hosts/servers.js';
 import type { Takeover } from '../../../support/platforms/hosts/takeover.js';
 
-const [INIT = '', PLAN = '', ADOPT = '', LEAVE = '', DEPLOY = ''] = linesOf('guides/adopt-in-place').map((line) =>
-  line.replace('npx quorate ', ''),
-);
+const [INIT = '', PLAN = '', ADOPT = '', LEAVE = '', DEPLOY = ''] = linesOf('guides/adopt-in-place')
+  .filter((line) => !line.includes('--lost'))
+  .map((line) => line.replace('npx quorate ', ''));
 
 /** The line with which a step begins, up to its reason. */
 const STEP =
@@ -57,9 +57,11 @@ export async function killedTakeover(site: Takeover): Promise<void> {
 }
 
 export async function oldProcess(site: Takeover): Promise<void> {
-  // With the unit where Ansible roles put it, and where `systemctl mask` refuses to work.
-  const script =
-    'systemctl unmask vault; cp /usr/lib/systemd/system/vault.service /etc/systemd/system; systemctl daemon-reload; systemctl start vault';
+  // With the unit where Ansible roles put it, and a drop-in that the stand-in has to override.
+  const script = `rm -r /etc/systemd/system.control; cp /usr/lib/systemd/system/vault.service /etc/systemd/system
+mkdir /etc/systemd/system/vault.service.d
+printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/vault server -config=/etc/vault.d/vault.hcl\\n' > /etc/systemd/system/vault.service.d/override.conf
+systemctl daemon-reload; systemctl restart vault`;
   await site.unnoticed(async () => {
     await site.rig.run(site.servers[1].name, script);
     expect((await site.lab.status()).problems).toMatchObject([{ code: 'QRT-OLD-PROCESS' }]);
@@ -71,7 +73,7 @@ export async function oldProcess(site: Takeover): Promise<void> {
 export async function killedWayBack(site: Takeover): Promise<void> {
   const killed = await site.unnoticed(() => killedAtEveryStep(site, LEAVE));
   expect(killed.filter((step) => step.startsWith('start'))).toHaveLength(3);
-  expect(await site.units()).toEqual(['enabled active']);
+  expect(await site.units()).toEqual(['enabled running']);
   const root = site.old.client(site.servers[0]);
   expect((await root.raft.configuration()).map(({ node_id }) => node_id).sort()).toEqual(['one', 'three', 'two']);
   const names = [
@@ -131,4 +133,6 @@ export async function upgrade(site: Takeover, name: EngineRelease['name'], versi
   site.edit(/Engine\.file\(.+?\)/, `Engine.${engine}`);
   await site.unnoticed(() => site.succeeds(`${DEPLOY} --auto-approve`));
   await site.healthy(site.servers, `${name}@${version}`);
+  for (const server of site.servers)
+    expect(await site.rig.run(server.name, 'curl -sS http://127.0.0.1:8100/v1/sys/health')).toContain(`"${version}"`);
 }

@@ -18,6 +18,7 @@ export async function discovered(
   const installation: Installation = {
     ...{ unit: 'vault.service', binary: process.binary, configPaths: [], raftPath: '/data', nodeId: `n${n}` },
     engine: { name: 'vault', version: '1.21.4' },
+    clusterName: settings.get('cluster_name') ?? null,
     seal: 'shamir',
     api: { host: '127.0.0.1', port: 8200, tls: { ca: '', servername: '' } },
     isRemote: true,

@@ -22,6 +22,8 @@ export interface ExistingOptions {
   readonly tls?: boolean;
   /** @default 8200 */
   readonly port?: number;
+  /** Whether the port has a second listener on 127.0.0.1, without TLS. @default false */
+  readonly plainLoopback?: boolean;
   /** Of a proxy or load balancer. @default each server's own URL */
   readonly apiAddr?: string;
   /** Further DNS names in every certificate. @default none */
@@ -155,16 +157,17 @@ systemctl enable --now ${unit} || { journalctl -n 20 -u ${unit}; exit 1; }`;
 
   #configuration(server: Server): Record<string, string> {
     const { etc, config, data, certFile, keyFile, caFile, auditLog } = this.layout;
-    const { tls = true, format, apiAddr = this.url(server), configuration = '' } = this.options;
+    const { tls = true, format, plainLoopback, apiAddr = this.url(server), configuration = '' } = this.options;
     const top = [
       hcl({ ui: true, api_addr: apiAddr, cluster_addr: `https://${server.address}:${this.port + 1}` }),
       this.engine.name === 'vault'
         ? 'disable_mlock = true'
         : `audit "file" "file" { options { file_path = "${auditLog}" } }`,
+      plainLoopback ? `listener "tcp" {\n${hcl({ address: `127.0.0.1:${this.port}`, tls_disable: true })}}` : '',
       `${configuration}\n`,
     ].join('\n');
     const tcp = {
-      address: `0.0.0.0:${this.port}`,
+      address: `${plainLoopback ? server.address : '0.0.0.0'}:${this.port}`,
       ...(tls ? { tls_cert_file: certFile, tls_key_file: keyFile, tls_client_ca_file: caFile } : { tls_disable: 1 }),
       ...this.options.listener,
     };

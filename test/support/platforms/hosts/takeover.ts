@@ -100,15 +100,15 @@ export class Takeover extends BehindJumpHost {
     return await working;
   }
 
-  /** The states of the old units, for example `masked inactive`. */
-  async units(): Promise<string[]> {
+  /** The states of the old units: `running` with an engine, and `exited` with a stand-in. */
+  async units(servers = this.old.servers): Promise<string[]> {
     const { unit } = this.old.layout;
-    const script = `echo $(systemctl is-enabled ${unit}; systemctl is-active ${unit})`;
-    return [...new Set(await Promise.all(this.old.servers.map(({ name }) => this.rig.run(name, script))))];
+    const script = `echo $(systemctl is-enabled ${unit}; systemctl show --value -p SubState ${unit})`;
+    return [...new Set(await Promise.all(servers.map(({ name }) => this.rig.run(name, script))))];
   }
 
   async expectTakenOver(): Promise<void> {
     await this.healthy(this.servers, `${this.old.engine.name}@${this.old.engine.version}`);
-    expect(await this.units()).toEqual(['masked inactive']);
+    expect(await this.units()).toEqual(['enabled exited']);
   }
 }

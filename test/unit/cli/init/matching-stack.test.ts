@@ -2,7 +2,6 @@ import { runInThisContext } from 'node:vm';
 import { TerraformStack, Testing } from 'cdktf';
 import { expect, test } from 'vitest';
 import { matchOf } from '../../../../src/cli/init/matching-stack.js';
-import { unmatchedUfwRules } from '../../../../src/drivers/index.js';
 import type { SealStatus } from '../../../../src/engine/index.js';
 import * as quorate from '../../../../src/index.js';
 import { releaseOf } from '../../../../src/operations/adopt/compatibility.js';
@@ -70,6 +69,7 @@ telemetry { dogstatsd_addr = "localhost:8125", circonus_api_token = "123" }`;
   const env = { VAULT_LOG_LEVEL: 'Debug', VAULT_LICENSE: SECRET, https_proxy: `http://me:${SECRET}@proxy:3128` };
   const { stack, left, cluster } = matched(await discovered(1, configuration, { env }));
   expect(stack.engine_options).toEqual({
+    cluster_name: 'main',
     log_level: 'debug',
     default_lease_ttl: 3_600_000,
     max_lease_ttl: 315_360_000,
@@ -80,14 +80,10 @@ telemetry { dogstatsd_addr = "localhost:8125", circonus_api_token = "123" }`;
     configuration: '{"cache_size":5000,"listener":{"tcp":{"telemetry":{"unauthenticated_metrics_access":true}}}}',
   });
   expect(cluster).toEqual(expect.arrayContaining(['ui: true,', 'performanceMultiplier: 5,']));
+  expect(stack.loopback_listener).toEqual({ port: 8100, tls: true });
   expect(left).toEqual([
-    ...['HTTPS_PROXY', 'cluster_name', 'something_new', 'service_registration.consul.token'],
-    ...[
-      'telemetry.circonus_api_token',
-      'listener.tcp.tls_min_version',
-      'the listener on 127.0.0.1:8100',
-      'VAULT_LICENSE',
-    ],
+    ...['the service registration in consul', 'HTTPS_PROXY', 'something_new'],
+    ...['telemetry.circonus_api_token', 'listener.tcp.tls_min_version', 'VAULT_LICENSE'],
   ]);
 });
 
@@ -213,14 +209,5 @@ test('the plan finds unlisted members, and clients that would be shut out', asyn
     "its members n2 (10.0.0.2:8201) run on none of the stack's servers",
     'the nodes would reject its clients 100.64.0.1',
     'its clients fd00::1 use IPv6, and nodes serve only IPv4',
-  ]);
-  const rules = `ufw allow 22/tcp
-ufw allow 8200/tcp
-ufw allow 8210:8229/tcp
-ufw allow from 10.1.0.0/16 to any port 8200,8201 proto tcp comment 'apps'
-ufw allow in on wg0 to any port 8200:8201 proto tcp`;
-  expect(await unmatchedUfwRules({ run: async () => rules }, 8200)).toEqual([
-    'ufw allow proto tcp from 10.1.0.0/16 to any port 8210:8229',
-    'ufw allow in on wg0 proto tcp from any to any port 8210:8229',
   ]);
 });

@@ -1,20 +1,22 @@
-import { BLOCK_PORTS, PORTS } from '../../schema/index.js';
-import type { HostShell } from './shell.js';
+import { BLOCK_PORTS, PORTS } from '../../../schema/index.js';
+import type { HostShell } from '../shell.js';
 
 const { first, last } = BLOCK_PORTS;
 
 /** The commands with which each firewall lets a network connect, and how it lists them. */
-const FIREWALLS = {
+export const FIREWALLS = {
   ufw: {
     rules: "ufw status 2>/dev/null | grep -q '^Status: active' && ufw show added",
-    allow: (source: string) => `ufw allow proto tcp from ${source} to any port ${first}:${last}`,
-    after: [],
+    allow: (source: string) => [`ufw allow proto tcp from ${source} to any port ${first}:${last}`],
   },
   firewalld: {
     rules: 'firewall-cmd --state >/dev/null 2>&1 && firewall-cmd --list-all-zones',
-    allow: (source: string) =>
-      `firewall-cmd --permanent --add-rich-rule='rule family=ipv4 source address=${source} port port=${first}-${last} protocol=tcp accept'`,
-    after: ['firewall-cmd --reload'],
+    // A reload would drop the rules that are not permanent, and with them their clients.
+    allow: (source: string, zone?: string) =>
+      ['', ' --permanent'].map(
+        (when) =>
+          `firewall-cmd${when}${zone ? ` --zone=${zone}` : ''} --add-rich-rule='rule family=ipv4 source address=${source} port port=${first}-${last} protocol=tcp accept'`,
+      ),
   },
 } as const;
 
@@ -35,26 +37,7 @@ export async function firewallCommands(
   if (firewall !== 'ufw' && firewall !== 'firewalld') return null;
   const allowed = lines.filter((line) => new RegExp(`\\b${first}[:-]${last}\\b`).test(line)).flatMap(wordsOf);
   const missing = [...new Set(sources.flatMap(wordsOf))].filter((source) => !allowed.includes(source));
-  const { allow, after } = FIREWALLS[firewall];
-  return { firewall, commands: missing.length === 0 ? [] : [...missing.map(allow), ...after] };
-}
-
-/** The commands that give the nodes' ports each rule with which an active ufw admits clients to this port. */
-export async function unmatchedUfwRules(shell: Pick<HostShell, 'run'>, port: number): Promise<string[]> {
-  const lines = (await shell.run('list its firewall rules', `${FIREWALLS.ufw.rules} || true`)).split('\n');
-  const rules = lines.flatMap((line) => {
-    const [, rule] = /^ufw (?:allow|limit) (?!out )(.*?)(?: comment .*)?$/.exec(line) ?? [];
-    const [, ports = ''] = /(?:^|\bto \S+ port )([\d,:]+)/.exec(rule ?? '') ?? [];
-    const [[, on = ''] = [], [, from = 'any'] = []] = [/\b(in on \S+ )/, /\bfrom (\S+)/].map(
-      (part) => part.exec(line) ?? [],
-    );
-    const ranges = ports.split(',').map((range) => range.split(':').map(Number));
-    const admits = (one: number) => ranges.some(([least = 0, most = least]) => least <= one && one <= most);
-    return rule ? { admits, command: FIREWALLS.ufw.allow(from).replace('proto', () => `${on}proto`) } : [];
-  });
-  const present = rules.filter(({ admits }) => admits(first) && admits(last)).map(({ command }) => command);
-  const needed = new Set(rules.filter(({ admits }) => admits(port)).map(({ command }) => command));
-  return [...needed].filter((command) => !present.includes(command));
+  return { firewall, commands: missing.flatMap((source) => FIREWALLS[firewall].allow(source)) };
 }
 
 /** ufw lists a single address without its prefix length. */

@@ -1,0 +1,61 @@
+import { reasonOf, SERVICES_HOME } from '../../../schema/index.js';
+import type { HostShell } from '../shell.js';
+import { readIptables } from './iptables.js';
+import { readNftables } from './nftables.js';
+import { Routes } from './routes.js';
+import { type BaseChain, unreadable } from './ruleset.js';
+
+/** The rules that a server's kernel has loaded, other than those of its nodes. */
+export interface Firewall {
+  readonly ruleset: readonly BaseChain[];
+  /** The server's IPv4 addresses, without loopback. */
+  readonly addresses: readonly string[];
+}
+
+/** Of each tool's output. A larger ruleset counts as one that cannot be translated. */
+const LIMIT_MIB = 4;
+
+/** Each part ends with a form feed. A part is empty without its tool, and `failed` if that fails. */
+const SCRIPT = `PATH=$PATH:/usr/sbin:/sbin
+for own in ${SERVICES_HOME}/*/nft; do PATH=$PATH:$own; done
+part() {
+  if command -v $1 > /dev/null; then { "$@" 2>/dev/null || echo failed; } | head -c ${LIMIT_MIB}M; fi
+  printf '\\f'
+}
+part ip -4 -json route show table all
+part nft --json list ruleset
+part nft --handle --terse --stateless list ruleset
+part iptables-nft-save
+if grep -qs . /proc/net/ip_tables_names; then part iptables-legacy-save; else part true; fi
+if firewall-cmd --state > /dev/null 2>&1; then echo firewalld; fi`;
+
+/** Changes nothing on the server. @throws QuorateError of {@link HostShell.run} */
+export async function readFirewall(shell: Pick<HostShell, 'run'>): Promise<Firewall> {
+  const parts = (await shell.run('list its firewall rules', SCRIPT)).split('\f');
+  const [routed = '', json = '', listed = '', viaNft = '', legacy = '', firewalld = ''] = parts;
+  try {
+    if (parts.some((part) => Buffer.byteLength(part) >= LIMIT_MIB * 1024 ** 2))
+      throw new Error(`it is larger than ${LIMIT_MIB} MiB`);
+    if ([routed, json, legacy].some((part) => part.endsWith('failed\n'))) throw new Error('nft, iptables or ip fails');
+    const routes = new Routes(routed);
+    const native = json === '' ? new Map<string, BaseChain[]>() : readNftables(json, listed, routes);
+    const ruleset = [
+      ...withIptables(native, readIptables(viaNft, 'iptables', routes)),
+      ...[...readIptables(legacy, 'iptables-legacy', routes).values()].flat(),
+    ];
+    if (json === '' && (/incompatible|failed\n$/.test(viaNft) || firewalld !== ''))
+      throw new Error('the package nftables is not installed');
+    return { ruleset, addresses: routes.addresses };
+  } catch (error) {
+    return { ruleset: [unreadable(`the ruleset cannot be read: ${reasonOf(error).split('\n')[0]}`)], addresses: [] };
+  }
+}
+
+/** Both tools list the tables of iptables, but only iptables knows its own extensions, and only nft other chains. */
+function withIptables(native: Map<string, BaseChain[]>, saved: Map<string, BaseChain[]>): BaseChain[] {
+  const isOfIptables = ({ name }: BaseChain) => / (INPUT|PREROUTING)$/.test(name);
+  const tables = new Map(native);
+  for (const [table, chains] of saved)
+    if (native.get(`ip ${table}`)?.every(isOfIptables) ?? true) tables.set(`ip ${table}`, chains);
+  return [...tables.values()].flat();
+}

@@ -1,0 +1,66 @@
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { ExistingOptions } from '../../support/platforms/hosts/existing-cluster.js';
+import { cutPowerAt, deployOn, keepingWrites, replaceInStack } from '../../support/platforms/hosts/power-cut.js';
+import { Takeover } from '../../support/platforms/hosts/takeover.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+const ADOPT = 'adopt prod --in-place --yes';
+const OPENBAO = { engine: { name: 'openbao', version: '2.7.2' } } as const;
+
+async function start(options: ExistingOptions): Promise<Takeover> {
+  const site = await Takeover.start(options);
+  onTestFinished(() => site.stop());
+  await site.init();
+  return site;
+}
+
+describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_500_000 }, () => {
+  test('with two of four voters, and an ordinary deploy replaces it', async () => {
+    const site = await start({});
+    const [one, two] = site.servers;
+    const printed = await keepingWrites(site, two, async () => {
+      await cutPowerAt(site, ADOPT, [/^move the clients/, 3], () => one);
+      expect((await site.type(ADOPT)).text).toContain(`adopt prod --in-place --lost ${one.address}`);
+      expect((await site.type(`${ADOPT} --lost ${one.address} ${two.address}`)).text).toContain('so it is not lost');
+      return await site.succeeds(`${ADOPT} --lost ${one.address}`);
+    });
+    expect(printed).toContain('the cluster has lost its quorum');
+    await deployOn(site, await replaceInStack(site, one));
+  });
+
+  test('while the nodes join, and it gets a new node when it comes back', async () => {
+    const site = await start(OPENBAO);
+    const [one, two, three] = site.servers;
+    const printed = await keepingWrites(site, two, async () => {
+      await cutPowerAt(site, ADOPT, [/^join \S+ to/, 2], () => one);
+      expect(await site.succeeds(`adopt prod --in-place --plan --lost ${one.address}`)).toContain('its server is lost');
+      return await site.succeeds(`${ADOPT} --lost ${one.address}`);
+    });
+    expect(printed).not.toContain('lost its quorum');
+    expect(await site.units([two, three])).toEqual(['enabled exited']);
+    await site.rig.powerOn(one.name);
+    await site.rig.booted(one.name);
+    expect(await site.units([one])).toEqual(['enabled running']);
+    await site.succeeds('adopt prod --in-place');
+    await deployOn(site, site.servers);
+    await site.expectTakenOver();
+  });
+
+  test.each([/^ +machine \S+: copy/, /^create quorate_member/, /^create quorate_cluster/])(
+    'while the nodes are created, at %s',
+    async (line) => {
+      const site = await start(OPENBAO);
+      const [one, , three] = site.servers;
+      await keepingWrites(site, one, async () => {
+        await cutPowerAt(site, ADOPT, [line, 1], () => three);
+        const command = `${ADOPT} --lost ${three.address}`;
+        expect((await site.type(command)).text).toMatch(/remove-peer.*replace its server/);
+        const root = site.old.client(one);
+        await root.raft.removePeer(three.name).finally(() => root.close());
+        const servers = await replaceInStack(site, three);
+        await site.succeeds(command);
+        await site.healthy(servers, 'openbao@2.7.2');
+      });
+    },
+  );
+});
