@@ -1,5 +1,12 @@
 // Which servers the packet filters of nodes on their servers' own addresses admit as members.
-import { blockedSources, firewallFix, type HostShell, isAbsent, rejectedRedirect, ServicesNode } from '../../drivers/index.js';
+import {
+  blockedSources,
+  firewallFix,
+  type HostShell,
+  isAbsent,
+  rejectedRedirect,
+  ServicesNode,
+} from '../../drivers/index.js';
 import { serialized } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
@@ -77,9 +84,11 @@ export async function assertConnected(
     );
   };
   const onePerServer = new Map(others.map((machine) => [ipOf(machine.address), machine]));
-  await Promise.all(
+  // All checks end before a failure is reported. One that is cut short leaves its listener on the ports of a node.
+  const ended = await Promise.allSettled(
     [...onePerServer.values()].map((machine) => servers.shell(machine, check(machine)).catch(unlessAbsent)),
   );
+  for (const one of ended) if (one.status === 'rejected') throw one.reason;
 }
 
 function unlessAbsent(error: unknown): undefined {

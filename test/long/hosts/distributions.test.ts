@@ -49,6 +49,7 @@ describe.runIf(HAS_RIG)('Vault on Debian 12, Debian 13 with firewalld and Ubuntu
     const stopped = await rented.quorate('deploy', '--auto-approve');
     expect(stopped.exitCode).toBe(1);
     expect(stopped.text).toContain('QRT-HOST-FIREWALL');
+    expect(await run(firewalld, 'ss -Hltn')).not.toMatch(/:82\d\d/);
     await run(firewalld, 'firewall-cmd --reload');
     await rented.deploy(servers, OLD);
   });
