@@ -58,8 +58,8 @@ describe.runIf(HAS_RIG)('firewalls that reject connections', { timeout }, () => 
       expect([exitCode, await run('ls /var/lib | grep quorate || true')], text).toEqual([1, '']);
       return text.replace(/\s+/g, ' ');
     };
-    expect(await refusal(`ip saddr ${rented.jump.address} tcp dport 8200 drop`)).toContain(
-      `QRT-HOST-FIREWALL: ${guarded.address}: its firewall refuses ${rented.jump.address}/32 on port 8200`,
+    expect(await refusal(`ip saddr ${rented.rig.operator} tcp dport 8200 drop`)).toContain(
+      `QRT-HOST-FIREWALL: ${guarded.address}: its firewall refuses ${rented.rig.operator}/32 on port 8200`,
     );
     const members = servers.map(({ address }) => address).join(', ');
     expect(await refusal(`tcp dport { 22, 8200 } accept; ip saddr != { ${members} } tcp flags syn drop`)).toContain(

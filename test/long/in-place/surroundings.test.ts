@@ -17,6 +17,8 @@ const timeout = 1_200_000;
 const ADOPT = 'adopt prod --in-place --yes';
 const PLAN = 'adopt prod --in-place --plan';
 const STOPS = '--allow-stop listener:8300 audit:closed';
+/** The servers with firewalld have no other. */
+const NFT = '/var/lib/quorate-services/*/nft/nft';
 const SOCKETS = { open: '/run/open.sock', closed: '/run/closed.sock' };
 
 const COLLECTOR = `import os, socket, sys
@@ -89,7 +91,7 @@ sed -i '1i # Ansible managed' /etc/vault.d/vault.hcl`);
   test('keeps its port if a rule that the plan has not seen cuts clients off', async () => {
     const [one, two, three] = site.servers;
     const rule = `ip saddr ${one.address} ct status dnat ct state new tcp dport 8214 reject`;
-    const block = `nft 'table inet late { chain input { type filter hook input priority 0; ${rule}; }; }'`;
+    const block = `${NFT} 'table inet late { chain input { type filter hook input priority 0; ${rule}; }; }'`;
     let blocked: Promise<unknown> | undefined;
     const onLine = (line: string) => {
       if (line.startsWith('record cluster'))
@@ -103,7 +105,7 @@ sed -i '1i # Ansible managed' /etc/vault.d/vault.hcl`);
     expect(
       await site.rig.run(one.name, [two, three].map((to) => `${health} ${site.old.url(to)}/v1/sys/health`).join(';')),
     ).toBe('429 429');
-    await Promise.all([two, three].map(({ name }) => site.rig.run(name, 'nft delete table inet late')));
+    await Promise.all([two, three].map(({ name }) => site.rig.run(name, `${NFT} delete table inet late`)));
   });
 
   test('is taken over', async () => {

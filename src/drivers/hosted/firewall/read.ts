@@ -15,9 +15,21 @@ export interface Firewall {
 /** Of each tool's output. A larger ruleset counts as one that cannot be translated. */
 const LIMIT_MIB = 4;
 
+/** Lists the ruleset with the library that firewalld uses. Debian installs that without `nft`. */
+const NFT_IN_PYTHON = `import nftables, sys
+nft = nftables.Nftables()
+nft.set_json_output("--json" in sys.argv)
+nft.set_handle_output(True)
+nft.set_stateless_output(True)
+code, output, _ = nft.cmd("list ruleset")
+print(output)
+sys.exit(code)`;
+
 /** Each part ends with a form feed. A part is empty without its tool, and `failed` if that fails. */
 const SCRIPT = `PATH=$PATH:/usr/sbin:/sbin
 for own in ${SERVICES_HOME}/*/nft; do PATH=$PATH:$own; done
+firewalld=$(firewall-cmd --state 2>/dev/null | grep -x running || true)
+if [ -n "$firewalld" ] && ! command -v nft > /dev/null; then nft() { /usr/bin/python3 -I -c '${NFT_IN_PYTHON}' "$@"; }; fi
 part() {
   if command -v $1 > /dev/null; then { "$@" 2>/dev/null || echo failed; } | head -c ${LIMIT_MIB}M; fi
   printf '\\f'
@@ -26,13 +38,12 @@ part ip -4 -json route show table all
 part nft --json list ruleset
 part nft --handle --terse --stateless list ruleset
 part iptables-nft-save
-if grep -qs . /proc/net/ip_tables_names; then part iptables-legacy-save; else part true; fi
-if firewall-cmd --state > /dev/null 2>&1; then echo firewalld; fi`;
+if grep -qs . /proc/net/ip_tables_names; then part iptables-legacy-save; else part true; fi`;
 
 /** Changes nothing on the server. @throws QuorateError of {@link HostShell.run} */
 export async function readFirewall(shell: Pick<HostShell, 'run'>): Promise<Firewall> {
   const parts = (await shell.run('list its firewall rules', SCRIPT)).split('\f');
-  const [routed = '', json = '', listed = '', viaNft = '', legacy = '', firewalld = ''] = parts;
+  const [routed = '', json = '', listed = '', viaNft = '', legacy = ''] = parts;
   try {
     if (parts.some((part) => Buffer.byteLength(part) >= LIMIT_MIB * 1024 ** 2))
       throw new Error(`it is larger than ${LIMIT_MIB} MiB`);
@@ -43,8 +54,7 @@ export async function readFirewall(shell: Pick<HostShell, 'run'>): Promise<Firew
       ...withIptables(native, readIptables(viaNft, 'iptables', routes)),
       ...[...readIptables(legacy, 'iptables-legacy', routes).values()].flat(),
     ];
-    if (json === '' && (/incompatible|failed\n$/.test(viaNft) || firewalld !== ''))
-      throw new Error('the package nftables is not installed');
+    if (json === '' && /incompatible|failed\n$/.test(viaNft)) throw new Error('the package nftables is not installed');
     return { ruleset, addresses: routes.addresses };
   } catch (error) {
     return { ruleset: [unreadable(`the ruleset cannot be read: ${reasonOf(error).split('\n')[0]}`)], addresses: [] };

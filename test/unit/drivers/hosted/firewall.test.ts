@@ -91,7 +91,7 @@ test('a rule that forwards another port to 8200 is found', async () => {
 test.each([
   ['is too large', ['[]', 'x'.repeat(4 * 1024 ** 2)], 'larger than 4 MiB'],
   ['has another form', ['[]', '{}'], 'cannot be read'],
-  ['belongs to firewalld, without nft', ['[]', '', '', '', '', 'firewalld\n'], 'nftables is not installed'],
+  ['only nft could list', ['[]', '', '', '# Table `filter` is incompatible'], 'nftables is not installed'],
 ])('a ruleset that %s is not taken for an open one', async (_, parts, expected) => {
   const firewall = await readFirewall({ run: async () => parts.join('\f') });
   const access = new ClientAccess(firewall, { port: 8200, ip: '10.0.0.1', servers: SERVERS, named: true });
