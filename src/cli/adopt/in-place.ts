@@ -102,7 +102,8 @@ export async function adoptInPlace(
   if (joining === null && !isOurs) {
     const run = { io, name, options, environment, shares, token: await rootToken(io, input) };
     if (options.lost.length > 0) await giveUpEmptyNodes(run, stack);
-    return await begin(run, stack);
+    // The stack no longer has those servers.
+    return await begin({ ...run, options: { ...options, lost: [] } }, stack);
   }
   if (inPlace === undefined) {
     throw new QuorateError(

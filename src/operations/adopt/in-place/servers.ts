@@ -68,7 +68,7 @@ export async function openServers(
     throw new QuorateError(
       'QRT-ADOPT',
       `--lost takes servers with a node of ${environment.name}, received ${visible(unknown.join(', '))}`,
-      `These are ${recorded.map(({ host }) => host.address).join(', ')}. Nothing was changed.`,
+      `These are ${recorded.map(({ host }) => host.address).join(', ')}. Leave out a server that has been replaced. Nothing was changed.`,
     );
   }
   const open = async (server: (typeof recorded)[number]) => {
