@@ -67,8 +67,10 @@ async function takeoverOf({ store }: Environment) {
 
 function auditDevices(environment: Environment, spec: ClusterSpec): Promise<Readonly<Record<string, AuditDevice>>> {
   return withCluster(environment, spec, ({ logins }) => {
-    const list = async (address: string) => await (await logins.as('operator', address)).audit.list();
-    return Promise.any(membersOf(spec).map(({ address }) => list(address)));
+    const list = async (address: string) => await (await logins.as('configure', address)).audit.list();
+    return Promise.any(membersOf(spec).map(({ address }) => list(address))).catch(({ errors }: AggregateError) =>
+      Promise.reject(errors[0]),
+    );
   });
 }
 

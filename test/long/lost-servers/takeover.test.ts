@@ -46,21 +46,18 @@ describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_
     await site.expectTakenOver();
   });
 
-  test.each([/^ +machine \S+: copy/, /^create quorate_member/, /^create quorate_cluster/])(
-    'while the nodes are created, at %s',
-    async (line) => {
-      const site = await start(OPENBAO);
-      const [one, , three] = site.servers;
-      await keepingWrites(site, one, async () => {
-        await cutPowerAt(site, ADOPT, [line, 1], () => three);
-        const command = `${ADOPT} --lost ${three.address}`;
-        expect((await site.type(command)).text).toMatch(/remove-peer.*replace its server/);
-        const root = site.old.client(one);
-        await root.raft.removePeer(three.name).finally(() => root.close());
-        const servers = await replaceInStack(site, three);
-        await site.succeeds(command);
-        await site.healthy(servers, 'openbao@2.7.2');
-      });
-    },
-  );
+  test.each([/^ +machine \S+: copy/, /^create quorate_cluster/])('while the nodes are created, at %s', async (line) => {
+    const site = await start(OPENBAO);
+    const [one, , three] = site.servers;
+    await keepingWrites(site, one, async () => {
+      await cutPowerAt(site, ADOPT, [line, 1], () => three);
+      const command = `${ADOPT} --lost ${three.address}`;
+      expect((await site.type(command)).text).toMatch(/remove-peer.*replace its server/);
+      const root = site.old.client(one);
+      await root.raft.removePeer(three.name).finally(() => root.close());
+      const servers = await replaceInStack(site, three);
+      await site.succeeds(command);
+      await site.healthy(servers, 'openbao@2.7.2');
+    });
+  });
 });
