@@ -1,22 +1,19 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
-import type { ExistingOptions } from '../../support/platforms/hosts/existing-cluster.js';
-import { cutPowerAt, deployOn, keepingWrites, replaceInStack } from '../../support/platforms/hosts/power-cut.js';
-import { Takeover } from '../../support/platforms/hosts/takeover.js';
+import { describe, expect, test } from 'vitest';
+import {
+  cutPowerAt,
+  deployOn,
+  initializedSite,
+  keepingWrites,
+  OPENBAO,
+  replaceInStack,
+} from '../../support/platforms/hosts/power-cut.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const ADOPT = 'adopt prod --in-place --yes';
-const OPENBAO = { engine: { name: 'openbao', version: '2.7.2' } } as const;
-
-async function start(options: ExistingOptions): Promise<Takeover> {
-  const site = await Takeover.start(options);
-  onTestFinished(() => site.stop());
-  await site.init();
-  return site;
-}
 
 describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_500_000 }, () => {
   test('with two of four voters, and an ordinary deploy replaces it', async () => {
-    const site = await start({});
+    const site = await initializedSite({});
     const [one, two] = site.servers;
     const printed = await keepingWrites(site, two, async () => {
       await cutPowerAt(site, ADOPT, [/^move the clients/, 3], () => one);
@@ -29,7 +26,7 @@ describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_
   });
 
   test('while the nodes join, and it gets a new node when it comes back', async () => {
-    const site = await start(OPENBAO);
+    const site = await initializedSite(OPENBAO);
     const [one, two, three] = site.servers;
     const printed = await keepingWrites(site, two, async () => {
       await cutPowerAt(site, ADOPT, [/^join \S+ to/, 2], () => one);
@@ -47,7 +44,7 @@ describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_
   });
 
   test.each([/^ +machine \S+: copy/, /^create quorate_cluster/])('while the nodes are created, at %s', async (line) => {
-    const site = await start(OPENBAO);
+    const site = await initializedSite(OPENBAO);
     const [one, , three] = site.servers;
     await keepingWrites(site, one, async () => {
       await cutPowerAt(site, ADOPT, [line, 1], () => three);

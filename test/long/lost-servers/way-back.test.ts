@@ -1,21 +1,12 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
-import type { ExistingOptions } from '../../support/platforms/hosts/existing-cluster.js';
-import { cutPowerAt, keepingWrites } from '../../support/platforms/hosts/power-cut.js';
+import { describe, expect, test } from 'vitest';
+import { cutPowerAt, initializedSite, keepingWrites, OPENBAO } from '../../support/platforms/hosts/power-cut.js';
 import type { Server } from '../../support/platforms/hosts/servers.js';
-import { Takeover } from '../../support/platforms/hosts/takeover.js';
+import type { Takeover } from '../../support/platforms/hosts/takeover.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 import { until } from '../../support/until.js';
 
 const ADOPT = 'adopt prod --in-place --yes';
 const LEAVE = 'adopt prod --leave';
-const OPENBAO = { engine: { name: 'openbao', version: '2.7.2' } } as const;
-
-async function start(options: ExistingOptions): Promise<Takeover> {
-  const site = await Takeover.start(options);
-  onTestFinished(() => site.stop());
-  await site.init();
-  return site;
-}
 
 async function expectHandedBack(site: Takeover, dead: Server): Promise<void> {
   const left = site.servers.filter((server) => server !== dead);
@@ -29,7 +20,7 @@ async function expectHandedBack(site: Takeover, dead: Server): Promise<void> {
 
 describe.runIf(HAS_RIG)('the old installation gets the cluster back when a server dies', { timeout: 1_500_000 }, () => {
   test('with two of the last four voters', async () => {
-    const site = await start({});
+    const site = await initializedSite({});
     await site.succeeds(ADOPT);
     const { nodes } = await site.lab.status();
     const leader = nodes.find(({ state }) => state === 'active');
@@ -43,7 +34,7 @@ describe.runIf(HAS_RIG)('the old installation gets the cluster back when a serve
   });
 
   test('while the old units start again', async () => {
-    const site = await start(OPENBAO);
+    const site = await initializedSite(OPENBAO);
     await site.succeeds(ADOPT);
     const [one, , three] = site.servers;
     await keepingWrites(site, one, async () => {
@@ -54,7 +45,7 @@ describe.runIf(HAS_RIG)('the old installation gets the cluster back when a serve
   });
 
   test('in a takeover, and only three of six voters run; its empty nodes can then be destroyed', async () => {
-    const site = await start(OPENBAO);
+    const site = await initializedSite(OPENBAO);
     const [one, two, three] = site.servers;
     const printed = await keepingWrites(site, one, async () => {
       await cutPowerAt(site, ADOPT, [/^move the clients/, 1], () => three);

@@ -25,7 +25,7 @@ export const FIREWALLS = {
  * of ports, and the node's own table decides who may use which. ufw sees a connection to the client port after it was
  * redirected there; firewalld accepts redirected connections without a rule.
  *
- * @param sources IP addresses and networks (CIDR). Those that have a rule for these ports are left out
+ * @param sources IP addresses and networks (CIDR). Loopback, and those that have a rule for these ports, are left out
  */
 export async function firewallCommands(
   shell: HostShell,
@@ -36,7 +36,9 @@ export async function firewallCommands(
   const firewall = lines.at(-1);
   if (firewall !== 'ufw' && firewall !== 'firewalld') return null;
   const allowed = lines.filter((line) => new RegExp(`\\b${first}[:-]${last}\\b`).test(line)).flatMap(wordsOf);
-  const missing = [...new Set(sources.flatMap(wordsOf))].filter((source) => !allowed.includes(source));
+  const missing = [...new Set(sources.flatMap(wordsOf))].filter(
+    (source) => !allowed.includes(source) && !source.startsWith('127.'),
+  );
   return { firewall, commands: missing.flatMap((source) => FIREWALLS[firewall].allow(source)) };
 }
 

@@ -9,7 +9,7 @@ type Installed = Pick<OldInstallation, 'unit' | 'raftPath' | 'configPaths' | 'ap
 
 /** Prints `KIND USE NAME` for each. `use` reads a unit or crontab, and the scripts that it names. */
 const SCRIPT = String.raw`
-active() { grep -v '^[[:space:]]*[#;]' || true; }
+active() { grep -Ev '^[[:space:]]*([#;]|Description=)' || true; }
 use() {
   text=$(active)
   for file in $(printf '%s\n' "$text" | grep -Eo '/[[:alnum:]_./@+-]+' | sort -u | head -n 50); do

@@ -1,7 +1,18 @@
 // A server loses its power during a takeover or the way back, and stays off.
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
+import type { ExistingOptions } from './existing-cluster.js';
 import type { Server } from './servers.js';
-import type { Takeover } from './takeover.js';
+import { Takeover } from './takeover.js';
+
+export const OPENBAO = { engine: { name: 'openbao', version: '2.7.2' } } as const;
+
+/** An installation with the stack of `init`, until the test ends. */
+export async function initializedSite(options: ExistingOptions): Promise<Takeover> {
+  const site = await Takeover.start(options);
+  onTestFinished(() => site.stop());
+  await site.init();
+  return site;
+}
 
 /**
  * Runs a command, and cuts a server's power when the command prints this line for the given time. Expects that it fails.
