@@ -1,4 +1,4 @@
-// Reads the output of `nft --json list ruleset`, which also has the rules of firewalld.
+// Reads the output of `nft --json list table`, which also has the rules of firewalld.
 import * as z from 'zod';
 import { BLOCK_PORTS } from '../../../schema/index.js';
 import { FIREWALLS } from './commands.js';
@@ -21,17 +21,15 @@ const object = z.object({ table, chain, rule, set, map: set }).partial();
 const ruleset = z.object({ nftables: z.array(object) });
 
 /**
- * @param listed the output of `nft --handle list ruleset`, for the text of each rule
- * @returns the base chains of each table that IPv4 packets pass, by `FAMILY NAME`. Those of nodes are left out
+ * @param json one line for each table
+ * @param listed the output of `nft --handle list table`, for the text of each rule
+ * @returns the base chains of each table that IPv4 packets pass, by `FAMILY NAME`
  * @throws Error when the JSON has another form
  */
 export function readNftables(json: string, listed: string, routes: Routes): Map<string, BaseChain[]> {
-  const objects = ruleset.parse(JSON.parse(json)).nftables;
+  const objects = json.split('\n').flatMap((line) => (line === '' ? [] : ruleset.parse(JSON.parse(line)).nftables));
   const texts = textsIn(listed);
-  const active = objects
-    .flatMap((one) => one.table ?? [])
-    .filter(({ family, flags }) => ['ip', 'inet', 'netdev'].includes(family) && !`${flags}`.includes('dormant'))
-    .filter(({ name }) => !name.startsWith('quorate-'));
+  const active = objects.flatMap((one) => one.table ?? []).filter(({ flags }) => !`${flags}`.includes('dormant'));
   const tables = active.map(({ family, name }) => {
     const id = `${family} ${name}`;
     const isOwn = (one: z.infer<typeof inTable>) => one.family === family && one.table === name;

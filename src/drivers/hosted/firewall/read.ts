@@ -15,14 +15,14 @@ export interface Firewall {
 /** Of each tool's output. A larger ruleset counts as one that cannot be translated. */
 const LIMIT_MIB = 4;
 
-/** Lists the ruleset with the library that firewalld uses. Debian installs that without `nft`. */
+/** Does what `nft` does, with the library that firewalld uses. Debian installs that without `nft`. */
 const NFT_IN_PYTHON = `import nftables, sys
 nft = nftables.Nftables()
 nft.set_json_output("--json" in sys.argv)
 nft.set_handle_output(True)
 nft.set_stateless_output(True)
-code, output, _ = nft.cmd("list ruleset")
-print(output)
+code, output, _ = nft.cmd(" ".join(word for word in sys.argv[1:] if word[0] != "-"))
+sys.stdout.write(output)
 sys.exit(code)`;
 
 /** Each part ends with a form feed. A part is empty without its tool, and `failed` if that fails. */
@@ -35,8 +35,15 @@ part() {
   printf '\\f'
 }
 part ip -4 -json route show table all
-part nft --json list ruleset
-part nft --handle --terse --stateless list ruleset
+# nft 1.0.6 can crash when it prints a node's table as JSON.
+tables() {
+  listed=$(nft list tables) || return
+  echo "$listed" | while read -r _ family name; do
+    case $family/$name in */quorate-*) ;; ip/* | inet/* | netdev/*) nft "$@" list table "$family" "$name" || exit ;; esac
+  done
+}
+if command -v nft > /dev/null; then part tables --json; part tables --handle --terse --stateless
+else part true; part true; fi
 part iptables-nft-save
 if grep -qs . /proc/net/ip_tables_names; then part iptables-legacy-save; else part true; fi`;
 
@@ -49,7 +56,7 @@ export async function readFirewall(shell: Pick<HostShell, 'run'>): Promise<Firew
       throw new Error(`it is larger than ${LIMIT_MIB} MiB`);
     if ([routed, json, legacy].some((part) => part.endsWith('failed\n'))) throw new Error('nft, iptables or ip fails');
     const routes = new Routes(routed);
-    const native = json === '' ? new Map<string, BaseChain[]>() : readNftables(json, listed, routes);
+    const native = readNftables(json, listed, routes);
     const ruleset = [
       ...withIptables(native, readIptables(viaNft, 'iptables', routes)),
       ...[...readIptables(legacy, 'iptables-legacy', routes).values()].flat(),

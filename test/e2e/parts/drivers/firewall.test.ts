@@ -166,4 +166,18 @@ describe.runIf(HAS_RIG)('a ruleset', { timeout: 300_000 }, () => {
     await fc.assert(property, { seed: 89, numRuns, endOnFailure: true });
     expect(counts.size).toBeGreaterThan(1);
   });
+
+  test("with only a node's table is open", async () => {
+    const table = 'table inet quorate-node { flags owner; chain input { type filter hook input priority 0; drop; }; }';
+    const owner = execa('ip', ['netns', 'exec', SERVER, 'nft', '--interactive']);
+    owner.stdin.write(`flush ruleset\n${table}\n`);
+    await run(SERVER, 'iptables-legacy -F; iptables-legacy -P INPUT ACCEPT');
+    await expect.poll(() => run(SERVER, 'nft list tables'), { timeout: 30_000 }).toBe('table inet quorate-node\n');
+    const { ruleset } = await readFirewall({ run: (_, script) => run(SERVER, script) }).finally(() =>
+      owner.stdin.end(),
+    );
+    await owner;
+    const { refused } = outcomeOf(ruleset, { port: 8200, originalPort: 8200, destinations: [OWN] });
+    expect(refused.networks).toEqual([]);
+  });
 });
