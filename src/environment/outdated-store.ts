@@ -49,8 +49,10 @@ async function unrecordedNodes(
   const recorded = [...remembered, ...machines.filter(({ claimed }) => claimed)];
   const isUnrecorded = (id: string) => isOurs(id) && recorded.every((one) => one.id !== id);
   const addresses = [...new Set(recorded.map(({ address }) => address))];
+  // A lost node that has come back still names the leader that it knew last.
+  const asked = new Set(recorded.flatMap(({ id, address }) => (opState.declaredLost.includes(id) ? [] : address)));
 
-  const found = observation?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses));
+  const found = observation?.observed.cluster?.membership ?? (await askNodes(environment, spec, addresses, asked));
   if (typeof found === 'string') return [found];
   if (!found) return ((await client.unrecorded?.()) ?? []).filter(isUnrecorded);
   const running = found.servers.filter(({ healthy }) => healthy).map(({ id }) => id);
@@ -73,6 +75,7 @@ async function askNodes(
   environment: Environment,
   { balancer_address: endpoint, port }: ClusterSpec,
   addresses: readonly string[],
+  asked: ReadonlySet<string>,
 ): Promise<string | Members | null> {
   const access = await readPlanningAccess(environment.store).catch(() => undefined);
   if (!access) return null;
@@ -85,7 +88,7 @@ async function askNodes(
   try {
     const reachesEndpoint = endpoint !== null && (await environment.platformClient()).dialEngine === null;
     const leader = await Promise.any([
-      ...addresses.map((address) => leaderAt(address)),
+      ...[...asked].map((address) => leaderAt(address)),
       ...(reachesEndpoint ? [leaderAt(endpoint, { port: port ?? undefined })] : []),
     ]);
     return addresses.includes(leader) ? await membersAt(logins, leader) : leader;
