@@ -66,7 +66,9 @@ describe.runIf(HAS_RIG)('a single OpenBao on loopback', { timeout }, () => {
     await unseal();
     const footprint = await footprintOf(site.rig, site.servers[0]);
 
-    expect(await site.init()).toMatch(/Not carried over.*\n {2}log_file: .*\n\nNext:\n.*adopt prod --in-place/);
+    expect(await site.init()).toMatch(
+      /Not carried over.*\n {2}reads on standbys: .*\n {2}log_file: .*\n\nNext:\n.*adopt prod --in-place/,
+    );
     expect.soft(await refusal('doctor prod')).toMatch(/Leave it running: .quorate adopt ENV --in-place/);
     expect.soft(await refusal('deploy prod --auto-approve')).toMatch(/quorate\s+adopt\s+prod\s+--in-place/);
     site.edit('Seal.shamir()', 'Seal.peers()');
