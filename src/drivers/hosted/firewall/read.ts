@@ -28,8 +28,9 @@ sys.exit(code)`;
 /** Each part ends with a form feed. A part is empty without its tool, and `failed` if that fails. */
 const SCRIPT = `PATH=$PATH:/usr/sbin:/sbin
 for own in ${SERVICES_HOME}/*/nft; do PATH=$PATH:$own; done
-firewalld=$(firewall-cmd --state 2>/dev/null | grep -x running || true)
-if [ -n "$firewalld" ] && ! command -v nft > /dev/null; then nft() { /usr/bin/python3 -I -c '${NFT_IN_PYTHON}' "$@"; }; fi
+if ! command -v nft > /dev/null && firewall-cmd --state 2>/dev/null | grep -qx running; then
+  nft() { /usr/bin/python3 -I -c '${NFT_IN_PYTHON}' "$@"; }
+fi
 part() {
   if command -v $1 > /dev/null; then { "$@" 2>/dev/null || echo failed; } | head -c ${LIMIT_MIB}M; fi
   printf '\\f'

@@ -2,9 +2,9 @@
 import { connectDirectly } from '../../../channel/index.js';
 import type { OldInstallation } from '../../../cluster/index.js';
 import { redirectsClients } from '../../../drivers/index.js';
-import { quotedWord, waitUntil } from '../../../lib/index.js';
+import { waitUntil } from '../../../lib/index.js';
 import { BLOCK_PORTS, type IdentityDocument, isWithin, listenerOf, QuorateError } from '../../../schema/index.js';
-import { clientOver, connectFrom } from '../installation/client.js';
+import { clientOver, connectFrom, connectionTest } from '../installation/client.js';
 import type { AdoptionContext, RunContext } from '../members.js';
 import { type NodeServer, type OldServer, onServer } from './old-server.js';
 
@@ -27,8 +27,7 @@ export interface ClientPath {
 
 /** Whether a TCP connection from this server is accepted. */
 export async function accepts(from: NodeServer, host: string, port: number): Promise<boolean> {
-  const connect = `timeout ${CONNECT_SECONDS} bash -c ': <> "/dev/tcp/$0/$1"' ${quotedWord(host)} ${port}`;
-  const script = `if ${connect} 2>/dev/null; then echo accepted; fi`;
+  const script = connectionTest(host, port, CONNECT_SECONDS);
   return (await onServer(from, (shell) => shell.run(`connect to ${host}`, script))) !== '';
 }
 

@@ -14,6 +14,12 @@ cat <&0 >&3 &
 wait -n
 kill $(jobs -p) 2>/dev/null`;
 
+/** Shell text that prints `accepted` if a TCP connection is accepted within this many seconds, and else nothing. */
+export function connectionTest(host: string, port: number, seconds: number): string {
+  const connect = `timeout ${seconds} bash -c ': <> "/dev/tcp/$0/$1"' ${quotedWord(host)} ${port}`;
+  return `if ${connect} 2>/dev/null; then echo accepted; fi`;
+}
+
 /** A TCP connection that the server opens. No node redirects it, unless it is opened `asClient`. */
 export function connectFrom(shell: HostShell, host: string, port: number, { asClient = false } = {}): Promise<Duplex> {
   const words = [RELAY, host, `${port}`, TUNNEL_GREETING].map(quotedWord).join(' ');

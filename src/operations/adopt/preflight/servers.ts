@@ -13,6 +13,7 @@ import {
 import { quotedWord } from '../../../lib/index.js';
 import { rotationObstacles } from '../audit-trail.js';
 import { type Obstacle, obstaclesAmong } from '../compatibility.js';
+import { connectionTest } from '../installation/client.js';
 import { isLoopback } from '../installation/settings.js';
 import { clientObstacles, type Surveyed } from './rules.js';
 import type { PlannedStack } from './stack.js';
@@ -126,7 +127,7 @@ export async function raftNameObstacles(
   const obstacles: Obstacle[] = [];
   for (const { id, name, port, target, from } of attempts) {
     const script = `getent ahostsv4 ${quotedWord(name)} | awk 'NR == 1 { print $1 }'
-if timeout 3 bash -c ': <> "/dev/tcp/$0/$1"' ${quotedWord(name)} ${port} 2>/dev/null; then echo accepted; fi`;
+${connectionTest(name, Number(port), 3)}`;
     const [resolved = '', answer] = (await from.shell.run(`resolve ${name}`, script)).split('\n');
     const isRight = resolved === target.ip || (from === target && isLoopback(resolved));
     if (isRight && answer === 'accepted') continue;
