@@ -29,6 +29,7 @@ import { DiskWatch } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
 import { UnitSupervisor } from './engine/unit-supervisor.js';
+import { ClientConnections } from './entry/connections.js';
 import { prepareKeepalived } from './entry/service.js';
 import { followAdmission } from './entry/virtual-ip.js';
 import { type AgentHome, agentHome, machineHome } from './home.js';
@@ -123,7 +124,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
   const replicates = layout !== undefined;
   const ports = new PeerPorts(node, replicates);
   peerKeys.onArrival = () => ports.open();
-  const { socket, showCertificate } = await serve(node, ports, layout && join(layout.run, AGENT_SOCKET));
+  const { socket, showCertificate } = await serve(node, ports, layout);
   const refused = (reason: string) => log.warn({ reason }, 'the engine did not get its cloud credentials');
   const cloud = cloudOf(identity);
   if (cloud) await giveEngineItsTokens(cloud, refused);
@@ -154,14 +155,17 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
   }
 }
 
-async function serve(node: Node, ports: PeerPorts, ownSocket?: string) {
+async function serve(node: Node, ports: PeerPorts, layout?: MachineLayout) {
+  const ownSocket = layout && join(layout.run, AGENT_SOCKET);
+  const clients = layout && new ClientConnections(node, layout.verbs);
+  void clients?.endLeftoverHold();
   const probe = probeServer(node);
   const showCertificate = () => {
     probe.setSecureContext(tls(node));
     ports.showCertificate();
   };
   const enrolmentChanged = (method: string, path: string): boolean => method === 'PUT' && path === '/v1/enrolment';
-  const routes = agentCommands(node);
+  const routes = agentCommands(node, clients);
   const api = createServer(async (request, response) => {
     await dispatch(routes, request, response);
     if (enrolmentChanged(request.method ?? '', request.url ?? '')) showCertificate();

@@ -64,6 +64,10 @@ export interface Node {
    * redirected here have to.
    */
   successors: readonly string[];
+  /** Whether the engine is to close each connection after its next response. */
+  closesConnections?: boolean;
+  /** Whether the packet filter holds the clients. */
+  holdsClients?: boolean;
   /** When a redirected client last had to wait for the engine, by `performance.now()`. */
   heldClientAt?: number | undefined;
   /** What this node heard last of its leader, while it is a non-voter. */

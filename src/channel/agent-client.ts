@@ -7,7 +7,10 @@ import {
   type CeremonyRequest,
   type ConfigureRequest,
   ceremonyReply,
+  drainReply,
+  ENGINE_RELAY,
   type Enrolment,
+  holdReply,
   type InitReply,
   type InitRequest,
   type InitState,
@@ -179,6 +182,40 @@ export class AgentClient {
   /** Admits the node as a non-voter, which takes no traffic. */
   async follow(): Promise<void> {
     await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted: true, follows: true } });
+  }
+
+  /**
+   * Has the node get ready to hold its clients. False if it has none, no packet filter, or an agent of an earlier version.
+   *
+   * @param shared whether another process may serve its server's port; requests in progress are not awaited then
+   */
+  async prepareHold(shared: boolean): Promise<boolean> {
+    const known = await this.callIfKnown({ method: 'POST', path: '/v1/hold', body: { shared } });
+    return known !== null && holdReply.parse(known.answer).prepared;
+  }
+
+  /** Holds the node's clients for the next five seconds. Returns once the requests that had begun have ended. */
+  async hold(): Promise<void> {
+    await this.call({ method: 'PUT', path: '/v1/hold' });
+  }
+
+  /** Ends the hold as soon as the node's engine takes a write, or after so many milliseconds. */
+  async release(patienceMs: number): Promise<void> {
+    const timeoutMs = patienceMs + DEFAULT_TIMEOUT_MS * this.slowness;
+    await this.call({ method: 'DELETE', path: '/v1/hold', body: { patience_ms: patienceMs }, timeoutMs });
+  }
+
+  /** How many connections a withdrawn node still has. Null if it has no packet filter, or an agent of an earlier version. */
+  async drainConnections({ closeIdle = false } = {}): Promise<number | null> {
+    const body = { close_idle: closeIdle };
+    const known = await this.callIfKnown({ method: 'POST', path: '/v1/connections/drain', body });
+    return known && drainReply.parse(known.answer).open;
+  }
+
+  /** Connects to the node's engine from its own machine, where no hold applies. Null on a channel without SSH. */
+  get dialEngine(): (() => Promise<Duplex>) | null {
+    const relay = this.channel.relay?.bind(this.channel);
+    return relay ? () => relay(ENGINE_RELAY) : null;
   }
 
   /** Tells a node that is about to give up leadership where its clients go. Agents of earlier versions do not know it. */

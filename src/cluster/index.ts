@@ -148,6 +148,8 @@ export {
   type StepContext,
   type VersionTrial,
 } from './steps/context.js';
+export { drainWithdrawn } from './steps/drain.js';
+export { whileHolding } from './steps/hold-clients.js';
 export { correctSettings } from './steps/keep-settings.js';
 export { stepDown } from './steps/leadership.js';
 export { listAs, remove } from './steps/membership.js';

@@ -46,6 +46,11 @@ export class Logins {
     private readonly slowness = 1,
   ) {}
 
+  /** Other logins with the same certificates, whose connections are opened in this way. Close them after use. */
+  through(dial: (address: string) => Promise<Dial | undefined>): Logins {
+    return new Logins(this.identity, async (address) => (await dial(address)) ?? this.dial(address), this.slowness);
+  }
+
   /** A client of the node at this address, logged in with this role. */
   async as(role: string, address: string, through?: ThroughBalancer): Promise<EngineClient> {
     const key = `${role}@${address}`;

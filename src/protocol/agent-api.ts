@@ -205,6 +205,17 @@ export const recoveryRequest = z.object({ mode: recoveryMode, takeovers: z.numbe
 /** `PUT /v1/admitted`: whether the node may get traffic. Until then `/ready` says no, as it does on a non-voter. */
 export const admission = z.object({ admitted: z.boolean(), follows: z.boolean().default(false) });
 
+/** `POST /v1/hold`: with `shared`, the node also holds the clients of another process behind its server's port. */
+export const holdRequest = z.object({ shared: z.boolean() });
+/** Whether the node has clients to hold. */
+export const holdReply = z.object({ prepared: z.boolean() });
+/** `DELETE /v1/hold`: the hold ends as soon as the engine takes a write, or after so many milliseconds. */
+export const releaseRequest = z.object({ patience_ms: z.number().min(0).max(60_000) });
+/** `POST /v1/connections/drain`: whether idle connections are reset. */
+export const drainRequest = z.object({ close_idle: z.boolean() });
+/** Connections that the engine of a withdrawn node still has; 0 on a node that takes traffic. */
+export const drainReply = z.object({ open: z.number().int() });
+
 /** `PUT /v1/successors`: addresses of nodes with another engine, one of which leads next. */
 export const successorsRequest = z.object({ addresses: z.array(z.string()) });
 

@@ -1,4 +1,4 @@
-export { Canary, failureOf } from './canary/canary.js';
+export { Canary, failureOf, POLICIES } from './canary/canary.js';
 export { clientsWith, loginProbe } from './canary/probe.js';
 export type { NodeMoment } from './membership.js';
 export { escaped, tag } from './page/frame.js';

@@ -21,11 +21,14 @@ export interface RolloutRecord {
   readonly ended: number;
   readonly failure: string | null;
   readonly canary: CanaryRecord | null;
+  /** @default no client has kept its connections */
+  readonly keptCanary?: CanaryRecord | undefined;
 }
 
 /** The report of an operation. Pure: the same record always gives the same report. */
 export function rolloutReport(record: RolloutRecord): RolloutReport {
-  const { environment, cluster, operation, before, after, ended, failure, canary } = record;
+  const { environment, cluster, operation, before, after, ended, failure, canary, keptCanary } = record;
+  const samples = [canary, keptCanary].flatMap((one) => one?.samples ?? []);
   const membership = withSilenceJudged(record.membership);
   const entries = record.entries.filter((entry) => entry.operation === operation);
   const began = entries[0] ? Date.parse(entries[0].when) : (membership[0]?.at ?? ended);
@@ -53,6 +56,16 @@ export function rolloutReport(record: RolloutRecord): RolloutReport {
     steps,
     membership,
     canary: canary && reportCanary(canary),
+    ...(keptCanary && { kept_canary: reportCanary(keptCanary) }),
+    ...(samples.length > 0 && { requests: requestsOf(samples) }),
+  };
+}
+
+function requestsOf(samples: readonly Sample[]): NonNullable<RolloutReport['requests']> {
+  return {
+    total: samples.length,
+    failed: samples.filter(({ ok }) => !ok).length,
+    slowest_ms: Math.round(samples.reduce((most, { ms }) => Math.max(most, ms), 0)),
   };
 }
 

@@ -101,5 +101,9 @@ export const rolloutReportSchema = z.object({
   membership: z.array(membershipMoment),
   /** Null when nothing was measured: the stack turned it off, or has no load balancer. */
   canary: reportedCanary.nullable(),
+  /** A second client, which keeps its connections. Left out without a measurement, and by earlier releases. */
+  kept_canary: reportedCanary.optional(),
+  /** The writes of both clients, which never retry. Left out without a write, and by earlier releases. */
+  requests: z.object({ total: z.number().int(), failed: z.number().int(), slowest_ms: z.number() }).optional(),
 });
 export type RolloutReport = z.infer<typeof rolloutReportSchema>;

@@ -7,13 +7,13 @@ import type { RolloutReport } from './schema.js';
  * The report in one sentence.
  *
  * @example
- * upgraded vault 1.19.0 → 1.21.1: 3 machines replaced, write gap 0.56 s, 0 acknowledged writes lost, lowest tolerance 1
+ * upgraded vault 1.19.0 → 1.21.1: 0 of 320 requests failed, slowest 1.5 s, 3 machines replaced, write gap 0.86 s, …
  */
 export function summaryLine(report: RolloutReport): string {
   const { failure } = report;
   const tolerance = lowestToleranceText(report);
   if (failure !== null) return `${headline(report)}: ${failure}`;
-  const figures = [...replacedOf(report), ...measuredOf(report)];
+  const figures = [...requestsOf(report), ...replacedOf(report), ...measuredOf(report)];
   if (tolerance !== null) figures.push(`lowest tolerance ${tolerance}`);
   return figures.length === 0 ? done(report) : `${done(report)}: ${figures.join(', ')}`;
 }
@@ -61,15 +61,22 @@ const change = ({ before, after }: RolloutReport): string =>
 
 const nameOf = ({ engine, version }: RolloutReport['after']): string => (version ? `${engine} ${version}` : engine);
 
+function requestsOf({ requests }: RolloutReport): string[] {
+  if (requests === undefined) return [];
+  const [failed, total] = [requests.failed, requests.total].map((number) => number.toLocaleString('en-US'));
+  return [`${failed} of ${total} requests failed`, `slowest ${inSeconds(requests.slowest_ms, 1)}`];
+}
+
 function replacedOf({ kind, replaced }: RolloutReport): string[] {
   return kind === 'scale' ? [] : [`${count(replaced, 'machine')} replaced`];
 }
 
-function measuredOf({ canary }: RolloutReport): string[] {
+function measuredOf({ canary, kept_canary: kept }: RolloutReport): string[] {
   if (canary === null) return [];
   if (canary.gap === null) return ['write gap not measured'];
-  const figures = [`write gap ${seconds(canary.gap.ms)}`, `${count(canary.lost, 'acknowledged write')} lost`];
-  return canary.unproven === 0 ? figures : [...figures, `${canary.unproven} not verified`];
+  const [lost, unproven] = [canary.lost + (kept?.lost ?? 0), canary.unproven + (kept?.unproven ?? 0)];
+  const figures = [`write gap ${seconds(canary.gap.ms)}`, `${count(lost, 'acknowledged write')} lost`];
+  return unproven === 0 ? figures : [...figures, `${unproven} not verified`];
 }
 
 /** Milliseconds as seconds with two decimals. */

@@ -1,6 +1,7 @@
 import { benchAws } from './aws.js';
 import { benchBalancer } from './balancer.js';
 import { benchCommand } from './command.js';
+import { benchFailedRequests } from './failed-requests.js';
 import { benchGigabyte } from './gigabyte.js';
 import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
@@ -22,6 +23,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   servers: benchServers,
   'servers-openbao': (runs) => benchServerUpgrade(runs, 'openbao@2.7.1', 'openbao@2.7.2'),
   'servers-vault': (runs) => benchServerUpgrade(runs, 'vault@1.21.3', 'vault@1.21.4'),
+  'requests-openbao': () => benchFailedRequests('openbao@2.7.1', 'openbao@2.7.2'),
+  'requests-vault': () => benchFailedRequests('vault@1.21.3', 'vault@1.21.4'),
   'gigabyte-openbao': (runs) => benchGigabyte(runs, 'openbao@2.6.2', 'openbao@2.7.2'),
   'gigabyte-vault': (runs) => benchGigabyte(runs, 'vault@1.19.0', 'vault@1.21.4'),
   'slow-link-openbao': (runs) => benchSlowLink(runs, 'openbao@2.7.2'),

@@ -19,7 +19,7 @@ test.skipIf(!HAS_MAC)('a lab is deployed on blocks of ports of 127.0.0.1', async
 
 test.skipIf(!HAS_MAC)('it is upgraded, and keeps its data', async () => {
   const { text } = await lab.deploy(NEW);
-  expect(text).toMatch(/: 3 machines replaced, write gap \d+\.\d\d s, 0 ackn/);
+  expect(text).toMatch(/ requests failed, .*, 3 machines replaced, write gap \d+\.\d\d s, 0 ackn/);
   const nodes = Array(3).fill({ version: ENGINE.version, voter: true });
   expect(await lab.status()).toMatchObject({ healthy: true, nodes });
   expect(await client('read', '-field=password', 'kv/app')).toBe('kept');

@@ -88,8 +88,11 @@ describe('the report', () => {
     // The engine's own sleep in a hand-over is half a second: less would mean that nothing was measured.
     expect(report.canary?.gap?.ms).toBeGreaterThan(300);
     const { name, older, version } = ENGINE;
-    expect(outcome.text).toContain(`upgraded ${name} ${older} → ${version}: 3 machines replaced, write gap `);
-    expect(outcome.text).toMatch(/, write gap \d+\.\d\d s, 0 ackn/);
+    const { failed, total } = report.requests ?? {};
+    expect(outcome.text).toContain(
+      `upgraded ${name} ${older} → ${version}: ${failed} of ${total?.toLocaleString('en-US')} requests failed, slowest `,
+    );
+    expect(outcome.text).toMatch(/, 3 machines replaced, write gap \d+\.\d\d s, 0 ackn/);
   });
 
   test('is a page that loads no other files', () => {

@@ -9,13 +9,13 @@ import type { AgentHome } from '../home.js';
 import { assertHasKeys, isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
 import { assertMayRestart } from '../peers/ask-peers.js';
 import { noteFault } from '../watch/faults.js';
-import { closeLeftOpen } from './open-ceremony.js';
+import { undoTemporarySettings } from './open-ceremony.js';
 
 /** Starts the engine when the agent starts, if the machine is ready to run one. */
 export async function boot(node: Node): Promise<void> {
   if (!isEnrolled(node) || !node.memory.get().configuration || !mayRun(node)) return;
   mkdirSync(node.home.data, { recursive: true, mode: 0o700 });
-  await closeLeftOpen(node);
+  await undoTemporarySettings(node);
   await node.supervisor.start();
 }
 

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { NodeClient } from '../../engine/client/node-client.js';
 import { type CeremonyReply, type CeremonyRequest, reasonOf } from '../../protocol/index.js';
+import { CLOSING_HEADER } from '../configuration/render.js';
 import { awaitEngine } from '../engine/await.js';
 import { type Node, writeConfiguration } from '../node.js';
 
@@ -36,13 +37,13 @@ export async function whileOpen(node: Node, { method, path, body }: CeremonyRequ
   }
 }
 
-/** Closes what an agent that was killed has left open in an engine that continues without it. */
-export async function closeLeftOpen(node: Node): Promise<void> {
+/** Undoes the temporary settings that a killed agent has left in an engine that continues without it. */
+export async function undoTemporarySettings(node: Node): Promise<void> {
   const { configuration } = node.home;
-  const isOpen =
-    existsSync(configuration) && readFileSync(configuration, 'utf8').includes('enable_unauthenticated_access');
+  const left = existsSync(configuration) ? readFileSync(configuration, 'utf8') : '';
+  const isChanged = left.includes('enable_unauthenticated_access') || left.includes(CLOSING_HEADER);
   writeConfiguration(node);
-  if (isOpen && node.supervisor.process === 'running') await node.supervisor.reload();
+  if (isChanged && node.supervisor.process === 'running') await node.supervisor.reload();
 }
 
 /** Has the engine read a configuration that allows these endpoints or none, and waits until it does as it says. */

@@ -36,7 +36,12 @@ export interface EngineConfigurationInput {
   readonly apart?: boolean;
   /** The plugins in the machine's image, with absolute paths. @default none */
   readonly plugins?: readonly ImagePlugin[];
+  /** Whether every response closes its connection. @default false */
+  readonly closesConnections?: boolean;
 }
+
+/** The response header that closes a connection. Over HTTP/2 the engine sends GOAWAY instead. */
+export const CLOSING_HEADER = '"Connection" = ["close"]';
 
 /**
  * Renders the engine's HCL from its template. Strict: a name that the template uses and the input lacks is an error.
@@ -72,7 +77,7 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     names_proxied_from: clients ? proxiedFrom : additions.proxied_from?.join(','),
     log_level: additions.log_level ?? 'info',
     tls_min_version: additions.tls_min_version ?? 'tls12',
-    added: additions,
+    added: input.closesConnections ? { ...additions, listener: withClosingHeader(additions.listener) } : additions,
     cluster_addr: `https://${at('cluster')}`,
     listen: at('api'),
     cluster_listen: input.apart ? '127.0.0.1:0' : at('cluster'),
@@ -101,6 +106,13 @@ function context(input: EngineConfigurationInput): Record<string, unknown> {
     audit: auditByApi ? undefined : AUDIT_DEVICE,
     seals: sealStanzas(input),
   };
+}
+
+/** The engine reads several `custom_response_headers` blocks, but only the last `default` in them. */
+function withClosingHeader(listener = ''): string {
+  const defaults = /^ *"?default"? \{$/m;
+  if (defaults.test(listener)) return listener.replace(defaults, `$&\n      ${CLOSING_HEADER}`);
+  return `${listener}\n  custom_response_headers { "default" = { ${CLOSING_HEADER} } }`;
 }
 
 /**

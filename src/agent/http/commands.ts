@@ -2,7 +2,9 @@ import {
   admission,
   ceremonyRequest,
   configureRequest,
+  drainRequest,
   enrolment,
+  holdRequest,
   initRequest,
   initWithdrawal,
   joinRequest,
@@ -11,6 +13,7 @@ import {
   peerKeys,
   QuorateError,
   recoveryRequest,
+  releaseRequest,
   replicateRequest,
   restoreRequest,
   snapshotManifest,
@@ -36,6 +39,7 @@ import { status } from '../commands/status.js';
 import { startTrial, stopTrial } from '../commands/trial.js';
 import { unseal } from '../commands/unseal.js';
 import { builtInPlugins } from '../engine/plugins.js';
+import { type ClientConnections, setClosing } from '../entry/connections.js';
 import { followAdmission, whileAside } from '../entry/virtual-ip.js';
 import { certificateRequest } from '../keys/keys.js';
 import type { Node } from '../node.js';
@@ -47,8 +51,12 @@ import { replicate } from '../snapshots/keep-replicating.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
 import type { Route } from './router.js';
 
-/** The routes of the local API. Commands that change the node run one at a time; reads never wait for them. */
-export function agentCommands(node: Node): Route[] {
+/**
+ * The routes of the local API. Commands that change the node run one at a time; reads never wait for them.
+ *
+ * @param clients only where the node has a packet filter
+ */
+export function agentCommands(node: Node, clients?: ClientConnections): Route[] {
   const change =
     (work: (body: unknown, query: URLSearchParams) => Promise<unknown>): Route['answer'] =>
     (body, query) =>
@@ -83,7 +91,27 @@ export function agentCommands(node: Node): Route[] {
     },
     { method: 'POST', path: '/v1/leave', answer: change(() => whileAside(node, () => leave(node))) },
   ];
-  return [...everybody, ...(node.identity.role === 'seal' ? sealCommands(node, change) : memberCommands(node, change))];
+  if (node.identity.role === 'seal') return [...everybody, ...sealCommands(node, change)];
+  return [...everybody, ...memberCommands(node, change), ...(clients ? clientCommands(clients, change) : [])];
+}
+
+/** A hold must begin and end on time, so only what changes the engine's configuration waits for other changes. */
+function clientCommands(clients: ClientConnections, change: Change): Route[] {
+  const path = '/v1/hold';
+  return [
+    {
+      method: 'POST',
+      path,
+      answer: change(async (body) => ({ prepared: await clients.prepare(holdRequest.parse(body)) })),
+    },
+    { method: 'PUT', path, answer: () => clients.hold() },
+    { method: 'DELETE', path, answer: (body) => clients.release(releaseRequest.parse(body).patience_ms) },
+    {
+      method: 'POST',
+      path: '/v1/connections/drain',
+      answer: change(async (body) => ({ open: await clients.drain(drainRequest.parse(body).close_idle) })),
+    },
+  ];
 }
 
 /** A change is written to the disk first, and the agent would hang with it. */
@@ -134,8 +162,10 @@ function memberCommands(node: Node, change: Change): Route[] {
       method: 'PUT',
       path: '/v1/admitted',
       answer: change(async (body) => {
-        node.memory.update(admission.parse(body));
+        const wasAdmitted = node.memory.get().admitted;
+        const { admitted } = node.memory.update(admission.parse(body));
         await followAdmission(node);
+        if (admitted !== wasAdmitted) await setClosing(node, !admitted);
       }),
     },
     {

@@ -50,6 +50,8 @@ export class MemberWatch {
 
   async poll(now = Date.now()): Promise<void> {
     this.#data.poll();
+    // A standby that is asked for its leader before that one is ready forwards nothing for another second.
+    if (this.node.holdsClients) return;
     const own = await this.#ownEngine();
     if (own === null) {
       this.#log.forget();

@@ -12,6 +12,7 @@ import { checkClients } from './clients.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
 import { checkHosts } from './hosts.js';
 import { checkMachines, checkSandbox } from './namespaces.js';
+import { checkRedirects } from './redirects.js';
 import { checkStore } from './store.js';
 import { checkSupport } from './support.js';
 import { checkTerraform } from './terraform.js';
@@ -142,7 +143,11 @@ const CHECKS: readonly Check[] = [
 /** Runs all checks. The findings are in the order in which to fix them. */
 export async function examine(surroundings: Surroundings): Promise<readonly Finding[]> {
   // The check of the hosts asks for what their logins need.
-  const servers = async () => [...(await checkHosts(surroundings)), ...(await checkClients(surroundings))];
+  const servers = async () => [
+    ...(await checkHosts(surroundings)),
+    ...(await checkClients(surroundings)),
+    ...checkRedirects(surroundings),
+  ];
   const hosts = Promise.all([checkStore(surroundings), servers(), checkWrapping(surroundings)]).then((found) =>
     found.flat(),
   );

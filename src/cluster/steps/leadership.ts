@@ -3,8 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type EngineClient, EngineError, EngineUnreachable, HANDOVER_MS, ResponsiveTime } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { nodeAt, reasonOf, slownessOf } from '../../schema/index.js';
+import type { MachineView } from '../access.js';
 import { quorumOf } from '../model/index.js';
 import { activeAddress, addressOf, type StepContext } from './context.js';
+import { drainWithdrawn } from './drain.js';
+import { whileHolding } from './hold-clients.js';
 import { awaitOpenRequests } from './open-requests.js';
 
 /** The engine itself cancels its open requests after 90 s. */
@@ -33,8 +36,8 @@ interface StepDown {
 }
 
 /**
- * Makes this node step down if it still is the leader, so that a repeated step never moves leadership twice. If it is
- * blocked then, its engine is killed and started again.
+ * Makes this node step down if it still is the leader, so that a repeated step never moves leadership twice. Clients are
+ * held meanwhile. If it is blocked then, its engine is killed and started again.
  *
  * @param redirectsTo a node on its server that takes its redirected clients
  * @returns null if it was not the leader
@@ -45,25 +48,36 @@ export async function stepDown(context: StepContext, id: string, redirectsTo?: s
   const machine = (await platform.machines()).find((candidate) => candidate.id === id);
   if (!machine) return null;
   const client = await logins.connect('operator', machine.address);
-  const leads = async () => (await client.health()).code === 200;
-  if (!(await leads())) return null;
-  const login = () => logins.as('operator', machine.address);
-  await awaitOpenRequests(context, id, await login());
+  if ((await client.health()).code !== 200) return null;
+  await drainWithdrawn(context);
+  await awaitOpenRequests(context, id, await logins.as('operator', machine.address));
   if (redirectsTo !== undefined) await platform.takeRedirects?.(redirectsTo, machine.address);
-  // That may have taken minutes, and a standby would forward the request to the next leader.
-  if (!(await leads())) return null;
-  const engine = await login();
+  return await whileHolding(context, { leader: id, prepare: (unheld) => prepareStepDown(unheld, machine) });
+}
+
+async function prepareStepDown(
+  context: StepContext,
+  { id, address }: MachineView,
+): Promise<() => Promise<StepDown | null>> {
+  const { platform, logins } = context.access;
+  const engine = await logins.as('operator', address);
   const voters = (await engine.raft.configuration()).filter(({ voter }) => voter);
-  const others = voters.filter(({ node_id }) => node_id !== id).map(({ address }) => nodeAt(address));
-  const askedAt = performance.now();
-  await engine.stepDown().catch((error: unknown) => {
-    if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
-  });
-  if (!(await isBlocked(context, client, others, quorumOf(voters.length)))) return { askedAt, restarted: false };
-  context.progress(`${id} is blocked and has not given up leadership: restarting its engine`);
-  // The cluster needs only the end of the engine. The next observation shows whether it is back.
-  await (await platform.agent(id)).restart({ kill: true }).catch((error: unknown) => context.progress(reasonOf(error)));
-  return { askedAt, restarted: true };
+  const others = voters.filter(({ node_id }) => node_id !== id).map((voter) => nodeAt(voter.address));
+  return async () => {
+    // A standby would forward the request to the next leader.
+    if ((await engine.health()).code !== 200) return null;
+    const askedAt = performance.now();
+    await engine.stepDown().catch((error: unknown) => {
+      if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
+    });
+    const client = await logins.connect('operator', address);
+    if (!(await isBlocked(context, client, others, quorumOf(voters.length)))) return { askedAt, restarted: false };
+    context.progress(`${id} is blocked and has not given up leadership: restarting its engine`);
+    // The cluster needs only the end of the engine. The next observation shows whether it is back.
+    const agent = await platform.agent(id);
+    await agent.restart({ kill: true }).catch((error: unknown) => context.progress(reasonOf(error)));
+    return { askedAt, restarted: true };
+  };
 }
 
 /** Waits until a node is active, or its setup should have ended. Unlike an observation, this asks nobody for the leader. */

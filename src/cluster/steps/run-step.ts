@@ -13,6 +13,8 @@ import { ensureLocal, findStored } from '../snapshots/stored.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { configure, renewSealToken } from './configure.js';
 import { activeEngine, addressOf, type Convergence, type StepContext } from './context.js';
+import { drainWithdrawn, restartDrained } from './drain.js';
+import { whileHolding } from './hold-clients.js';
 import { confirmKeys, initialize } from './initialize.js';
 import { correctSettings } from './keep-settings.js';
 import { awaitSetup, restartIfHung, stepDown } from './leadership.js';
@@ -47,12 +49,7 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       await renewSealToken(context, step.node);
       return await (await platform.agent(step.node)).restart();
     case 'restart':
-      if (await leads(context, await addressOf(context, step.node))) {
-        await assertSecretsSaved(context);
-        await warnOfNamespaces(context);
-        await awaitOpenRequests(context, step.node, await activeEngine(context));
-      }
-      return await (await platform.agent(step.node)).restart();
+      return await restart(context, step.node);
     case 'wake':
       if (step.ifHung) return await restartIfHung(context, step.node);
       return await (await platform.agent(step.node)).restart();
@@ -79,8 +76,13 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
       return await moveLeadership(context, step);
     case 'remove':
       await prepareStepDown(context, step.beforeStepDownOf);
-      if (step.isLeader) await awaitOpenRequests(context, step.node, await activeEngine(context));
-      return await remove(context, step.node, step);
+      await drainWithdrawn(context, [step.node]);
+      if (!step.isLeader) return await remove(context, step.node, step);
+      await awaitOpenRequests(context, step.node, await activeEngine(context));
+      return await whileHolding(context, {
+        leader: step.node,
+        prepare: async (unheld) => () => remove(unheld, step.node, step),
+      });
     case 'sweep':
       return await platform.sweep(step.node);
     case 'snapshot':
@@ -108,6 +110,16 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
   }
 }
 
+async function restart(context: StepContext, id: string): Promise<void> {
+  const isLeader = await leads(context, await addressOf(context, id));
+  if (isLeader) {
+    await assertSecretsSaved(context);
+    await warnOfNamespaces(context);
+    await awaitOpenRequests(context, id, await activeEngine(context));
+  }
+  await restartDrained(context, id, isLeader);
+}
+
 async function moveLeadership(
   context: HookContext,
   step: Extract<Step, { readonly type: 'step-down' }>,
@@ -120,6 +132,7 @@ async function moveLeadership(
 /** Runs the checks that can take minutes, or refuse, while the cluster still tolerates the loss of a server. */
 async function prepareStepDown(context: HookContext, leader: string | undefined): Promise<void> {
   if (leader === undefined) return;
+  await drainWithdrawn(context);
   await awaitOpenRequests(context, leader, await activeEngine(context));
   await context.secrets.prepare(context);
 }
@@ -220,13 +233,16 @@ export async function migrateSeal(
   context: StepContext,
   { node, from, to }: Extract<Step, { readonly type: 'migrate-seal' }>,
 ): Promise<void> {
-  if (await leads(context, await addressOf(context, node))) {
+  const isLeader = await leads(context, await addressOf(context, node));
+  if (isLeader) {
     await assertSecretsSaved(context);
     await awaitOpenRequests(context, node, await activeEngine(context));
   }
   await configure(context, node);
   const agent = await context.access.platform.agent(node);
-  if (from === to || (await agent.status()).configuration.restart_needed) await agent.restart();
+  if (from !== to && !(await agent.status()).configuration.restart_needed) return;
+  const restart = () => agent.restart();
+  await (isLeader ? whileHolding(context, { leader: node, prepare: async () => restart }) : restart());
 }
 
 /**

@@ -8,7 +8,7 @@ const RECONNECT_MS = 5_000;
 const AGAIN_MS = 250;
 
 /** Answers that an election causes. A leader that is deposed while it stores the token only says "internal error". */
-const DURING_ELECTION = [307, 500];
+export const DURING_ELECTION = [307, 500];
 
 /**
  * Writes through the node with redirects off: a certificate login whose service token is revoked again. No mount of the

@@ -10,6 +10,7 @@ import {
   BLOCK_SIZE,
   CREDENTIALS_PORT,
   ENGINE_VARIABLES,
+  hostPortOf,
   type IdentityDocument,
   ipOf,
   isSecondary,
@@ -53,6 +54,7 @@ const PATHS: Paths = {
   'quorate-verbs.socket': [`${UNITS}/quorate-verbs.socket`],
   'quorate-verbs@.service': [`${UNITS}/quorate-verbs@.service`],
   verbs: [`${MACHINE_PROGRAM}/verbs`, 0o755],
+  connections: [`${MACHINE_PROGRAM}/connections`],
   'quorate-trial.service': [`${UNITS}/quorate-trial.service`],
   trial: [`${MACHINE_PROGRAM}/trial`],
   'sshd.conf': ['/etc/ssh/sshd_config.d/quorate.conf'],
@@ -84,6 +86,11 @@ export async function installedFiles(assets: string, engineFile: string): Promis
   return await rendered(assets, PATHS, {
     ...MACHINE_LAYOUT,
     services: false,
+    name: 'quorate',
+    nft: 'nft',
+    tls_ports: `${PORTS.api}, ${PORTS.named}`,
+    connections: `${MACHINE_PROGRAM}/connections`,
+    listeners: `sport = :${PORTS.api} or sport = :${PORTS.named}`,
     units: unitsOf('quorate'),
     users: MACHINE_USERS,
     as: { agent: '', engine: '' },
@@ -122,6 +129,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
   });
   const portOf = (port: PortName) => listenerOf(address, port).port;
   const ports = Object.fromEntries(Object.keys(PORTS).map((port) => [port, portOf(port as PortName)]));
+  const listeners = [hostPortOf(address, 'api'), hostPortOf(address, 'named'), `127.0.0.1:${portOf('loopback')}`];
   const paths: Paths = {
     'services/node.service': [`${UNITS}/${units.prepare}`],
     'services/filter.service': [`${UNITS}/${units.filter}`],
@@ -132,6 +140,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     'quorate-verbs.socket': [`${UNITS}/${units.verbs}`],
     'quorate-verbs@.service': [`${UNITS}/${name}-verbs@.service`],
     verbs: [`${layout.root}/verbs`],
+    connections: [`${layout.root}/connections`],
     'quorate-trial.service': [`${UNITS}/${units.trial}`],
     trial: [`${layout.root}/trial`],
   };
@@ -141,6 +150,10 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     agent: agentOf(`services ${environment}-${id}`),
     as: { agent: asUser(request.users.agent), engine: asUser(request.users.engine) },
     trial: trialOf(layout, `${layout.root}/trial`, `${layout.root}/trial-files`),
+    nft: `${layout.root}/nft/nft`,
+    tls_ports: [portOf('api'), ...(certificate === null ? [] : [portOf('named')])].join(', '),
+    connections: `${layout.root}/connections`,
+    listeners: listeners.map((listener) => `src ${listener}`).join(' or '),
     ip: ipOf(address),
     ports: { ...ports, first: portOf('api'), last: portOf('api') + BLOCK_SIZE - 1 },
     endpoint: {

@@ -1,6 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentClient } from '../../channel/index.js';
-import { addressOf, awaitOpenRequests, type JoiningRecord, listAs, STEP_DOWN_SLEEP } from '../../cluster/index.js';
+import {
+  addressOf,
+  awaitOpenRequests,
+  type JoiningRecord,
+  listAs,
+  STEP_DOWN_SLEEP,
+  whileHolding,
+} from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { type JoinRequest, nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
@@ -196,7 +203,7 @@ export async function withOtherLeader(ctx: RunContext, adoption: Located, node: 
   let view = await observe();
   if (view.leader !== node) return view;
   view = await readyToMove(ctx, adoption, node);
-  if (view.leader === node) await view.engine.stepDown();
+  if (view.leader === node) await withClientsHeld(ctx, adoption, view, { run: () => view.engine.stepDown() });
   const next = async () => {
     const observed = await observe();
     return observed.leader === node ? undefined : observed;
@@ -205,6 +212,25 @@ export async function withOtherLeader(ctx: RunContext, adoption: Located, node: 
   if (moved === undefined) throw notReached(`${node} did not give up leadership`);
   await delay(REDIRECTED_MS, undefined, { signal: ctx.signal });
   return await observe();
+}
+
+/**
+ * Takes leadership from the leader of this view. On shared servers the clients of both sides are held meanwhile: an old
+ * installation redirects them to a port without an agent, where a second redirect would lose their writes.
+ *
+ * @param move with `stops`, `run` ends the leader's process
+ */
+export async function withClientsHeld(
+  ctx: RunContext,
+  { cluster }: Pick<Located, 'cluster'>,
+  { leader, members }: MixedView,
+  { run, stops = false }: { readonly run: () => Promise<void>; readonly stops?: boolean },
+): Promise<void> {
+  if (!cluster.isInPlace) return await run();
+  const others = cluster.oldServers
+    .map(({ node, record, engine }) => ({ alongside: node.id, id: record.nodeId, engine }))
+    .filter((other) => members.some(({ id }) => id === other.id));
+  await whileHolding(ctx, { leader, stops, others, prepare: async () => run });
 }
 
 /** The cluster once leadership may move from this node (law 6). */

@@ -56,6 +56,7 @@ class Measurement {
   readonly #over = new AbortController();
   readonly #watch: MembershipWatch;
   readonly #writes: WriteMeasurement | null;
+  readonly #keptWrites: WriteMeasurement | null;
   #begun = false;
 
   constructor(
@@ -66,7 +67,11 @@ class Measurement {
     // Every pending request adds a listener.
     setMaxListeners(0, signal);
     this.#watch = new MembershipWatch(ctx.access, signal);
-    this.#writes = WriteMeasurement.of(ctx.environment, ctx.spec, signal);
+    this.#writes = WriteMeasurement.of(ctx.environment, ctx.spec, signal, { outlastsHold: true });
+    this.#keptWrites = WriteMeasurement.of(ctx.environment, ctx.spec, signal, {
+      outlastsHold: true,
+      connection: 'kept',
+    });
   }
 
   /** Starts the measurement with the first step. */
@@ -75,6 +80,7 @@ class Measurement {
       this.#begun = true;
       this.#watch.start();
       void this.#writes?.start();
+      void this.#keptWrites?.start();
     }
     this.#writes?.follow(step);
   }
@@ -88,7 +94,11 @@ class Measurement {
     if (!this.#begun) return;
     const { environment, spec, operation, progress } = this.ctx;
     const ended = Date.now();
-    const [canary] = await Promise.all([this.#writes?.stop() ?? null, this.#watch.stop()]);
+    const [canary, keptCanary] = await Promise.all([
+      this.#writes?.stop() ?? null,
+      this.#keptWrites?.stop(),
+      this.#watch.stop(),
+    ]);
     const entries = (await readLatestOperation(environment.store)).map(({ entry }) => entry);
     const report = rolloutReport({
       environment: environment.name,
@@ -100,6 +110,7 @@ class Measurement {
       ended,
       failure,
       canary,
+      keptCanary,
     });
     const key = `reports/${operation.id}`;
     await environment.store.put(`${key}.json`, encodeJson(report));

@@ -1,7 +1,7 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import { bundle, operatorIdentityFor } from '../../custody/index.js';
 import { type Environment, entryOf } from '../../environment/index.js';
-import { Canary, type CanaryRecord, clientsWith, loginProbe } from '../../rollout-report/index.js';
+import { Canary, type CanaryRecord, clientsWith, loginProbe, POLICIES } from '../../rollout-report/index.js';
 import { CERTIFICATE_MOUNT, hasPortBlock, reasonOf, type Step } from '../../schema/index.js';
 import { Throttle } from './throttle.js';
 
@@ -9,6 +9,16 @@ import { Throttle } from './throttle.js';
 const CALM_MS = 200;
 /** Interval while leadership moves, to measure the gap to a tenth of a second. */
 const CLOSE_MS = 50;
+
+/** A request that was held for the longest time is answered within three times the usual limits of five seconds. */
+const HELD_SLOWNESS = 3;
+
+interface MeasurementOptions {
+  /** A new connection for every write, or connections that are kept. @default 'fresh' */
+  readonly connection?: CanaryRecord['connection'];
+  /** Whether requests wait for the end of a hold, instead of failing after five seconds. @default false */
+  readonly outlastsHold?: boolean;
+}
 
 /** Writes to the cluster during a deploy and measures them. Problems of the measurement are only told in its record. */
 export class WriteMeasurement {
@@ -20,15 +30,21 @@ export class WriteMeasurement {
     private readonly environment: Environment,
     private readonly spec: ClusterSpec,
     private readonly signal: AbortSignal,
+    private readonly options: MeasurementOptions = {},
   ) {}
 
   /** The measurement for this cluster; null when the stack turns it off, or clients have no endpoint that outlasts a node. */
-  static of(environment: Environment, spec: ClusterSpec, signal: AbortSignal): WriteMeasurement | null {
+  static of(
+    environment: Environment,
+    spec: ClusterSpec,
+    signal: AbortSignal,
+    options?: MeasurementOptions,
+  ): WriteMeasurement | null {
     const { balancer_address, settings, members } = spec;
     const hasEndpoint =
       balancer_address !== null || Object.values(members).some(({ address }) => hasPortBlock(address));
     if (!hasEndpoint || !settings.measure) return null;
-    return new WriteMeasurement(environment, spec, signal);
+    return new WriteMeasurement(environment, spec, signal, options);
   }
 
   /** Resolves when the first write is on its way. Never rejects. */
@@ -53,7 +69,7 @@ export class WriteMeasurement {
     });
     return {
       policy: canary?.policy.name ?? 'none',
-      connection: 'fresh',
+      connection: this.options.connection ?? 'fresh',
       samples: samples ?? [],
       problem: this.#problem,
     };
@@ -69,9 +85,13 @@ export class WriteMeasurement {
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
     const throttle = new Throttle();
     const write: typeof probe.write = (...args) => throttle.time(() => probe.write(...args));
+    const { connection = 'fresh', outlastsHold } = this.options;
+    const slowness = outlastsHold ? HELD_SLOWNESS : 1;
     const canary = new Canary({
       address: `https://${host}:${port}`,
-      connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }, dial),
+      connect: clientsWith({ ca: `${ca}${pinned}`, cert, key, ...(servername && { servername }) }, dial, slowness),
+      policy: { ...POLICIES.none, deadlineMs: POLICIES.none.deadlineMs * slowness },
+      connection,
       probe: { ...probe, write },
       spacingMs: () => (this.#intervalMs === CLOSE_MS ? 0 : throttle.pause(0)),
       intervalMs: this.#intervalMs,

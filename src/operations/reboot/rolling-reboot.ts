@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Convergence, nodeOf, type PlanContext } from '../../cluster/index.js';
+import { type Convergence, drainWithdrawn, nodeOf, type PlanContext } from '../../cluster/index.js';
 import type { ServerSystem } from '../../drivers/index.js';
 import type { Environment } from '../../environment/index.js';
 import type { Hosting } from '../../platforms/index.js';
@@ -135,6 +135,7 @@ export class RollingReboot {
     await this.#note(ctx, node, { drained: true });
     await (await ctx.access.platform.agent(node)).setAdmitted(false);
     await delay(DRAIN_MS, undefined, { signal: ctx.signal });
+    await drainWithdrawn(ctx, [node]);
   }
 
   /** A failure before the reboot must not leave a working node without clients. */

@@ -55,13 +55,20 @@ function receiptOf(sentAt: number, { client_token, lease_duration }: TokenGrant)
  * Makes clients with this client certificate and trusted CA, each with its own connections.
  *
  * @param dial connects to `HOST:PORT`. @default directly
+ * @param slowness how many times as long as usual a connection may take. @default 1
  */
 export function clientsWith(
   tls: EngineTls,
   dial: ((to: string) => Promise<Duplex>) | null = null,
+  slowness = 1,
 ): (address: string) => EngineClient {
   return (address) => {
     const { hostname, port } = new URL(address);
-    return new EngineClient({ address, tls, dial: dial ? () => dial(`${hostname}:${port || 443}`) : undefined });
+    return new EngineClient({
+      address,
+      tls,
+      slowness,
+      dial: dial ? () => dial(`${hostname}:${port || 443}`) : undefined,
+    });
   };
 }

@@ -50,13 +50,18 @@ function cells(step: ReportedStep, begin: number): string {
 
 /** The most important figures of the operation. */
 function figures(report: RolloutReport): string {
-  const { canary, leaders, membership } = report;
+  const { canary, kept_canary: kept, requests, leaders, membership } = report;
   const tolerance = lowestToleranceText(report);
-  const shown: [name: string, value: string, bad: boolean][] = [['took', seconds(report.to - report.from), false]];
+  const shown: [name: string, value: string, bad: boolean][] = [];
+  if (requests) {
+    shown.push(['requests failed', `${requests.failed} / ${requests.total}`, requests.failed > 0]);
+    shown.push(['slowest request', seconds(requests.slowest_ms), false]);
+  }
+  shown.push(['took', seconds(report.to - report.from), false]);
   if (canary?.gap) shown.push(['write gap', seconds(canary.gap.ms), false]);
   if (canary) {
-    shown.push(['acknowledged', `${canary.acknowledged} / ${canary.writes}`, false]);
-    shown.push(['writes lost', String(canary.lost), canary.lost > 0]);
+    const lost = canary.lost + (kept?.lost ?? 0);
+    shown.push(['writes lost', String(lost), lost > 0]);
   }
   const { risk_window: risk } = report;
   if (risk) shown.push(['risk window', seconds(risk.to - risk.from), false]);
@@ -67,9 +72,10 @@ function figures(report: RolloutReport): string {
 }
 
 /** How the figures were measured, and what the measurement could not tell. */
-function measurement({ canary }: RolloutReport): string {
+function measurement({ canary, kept_canary: kept }: RolloutReport): string {
   if (canary === null) return tag('p', { class: 'meta' }, 'Writes were not measured.');
-  const sentences = [...outcome(canary), ...(canary.problem === null ? [] : [canary.problem])];
+  const sentences = [canary, ...(kept ? [kept] : [])].flatMap(outcome);
+  sentences.push(...new Set([canary, kept].flatMap((one) => one?.problem ?? [])));
   return tag('p', { class: 'meta' }, escaped(sentences.join(' ')));
 }
 

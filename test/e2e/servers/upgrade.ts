@@ -1,9 +1,11 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { rolloutReportSchema } from '../../../src/rollout-report/index.js';
 import { InitStack } from '../../support/mistakes/init-stack.js';
 import { losingNothing, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn } from '../../support/platforms/hosts/jump-host.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
+import { describeOutcome, type Outcome, withStrictClients } from '../../support/platforms/hosts/strict-clients.js';
 import { TEAM_DIRECTORY, type Team } from '../../support/platforms/hosts/team.js';
 import { deployResult, journalOf, NEW, OLD, type Scenario } from './scenario.js';
 
@@ -13,6 +15,16 @@ const FILES = `cd /var/lib/quorate-services
 find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f ! -name '*disk-check*' -printf '%p %s %T@\\n' | sort`;
 const RECORDS = `cd ${TEAM_DIRECTORY}
 find state/terraform.tfstate store/cluster store/custody store/machines -type f -exec sha256sum {} + | sort -k 2`;
+
+/** Between two requests of a client. */
+const PAUSE_MS = 200;
+
+/** The Raft term, which every election raises. */
+async function termOf(team: Team): Promise<number> {
+  const state = await (await team.admin()).read('sys/storage/raft/autopilot/state');
+  const servers = Object.values(state?.['servers'] as Record<string, { last_term: number }>);
+  return Math.max(...servers.map(({ last_term }) => last_term));
+}
 
 /** All that an upgrade changes, and a refused deploy must not. */
 async function observe(team: Team) {
@@ -38,6 +50,8 @@ async function usersOf(team: Team): Promise<string[][]> {
 export function upgrade(scenario: Scenario): void {
   let old: Awaited<ReturnType<typeof observe>>;
   let oldUsers: string[][];
+  let clients: Outcome & { readonly result: string };
+  let elections: number;
 
   test("the colleague's approved upgrade locks the first operator out, and loses no write and no snapshot", async () => {
     const { team, timeout } = scenario;
@@ -66,7 +80,10 @@ export function upgrade(scenario: Scenario): void {
       await Promise.all([deployed, collide()]).finally(() => deployed);
       return await deployed;
     };
-    const text = await losingNothing(team, () => team.counting(one, deploy));
+    const [target, term] = [await team.target(), await termOf(team)];
+    clients = await losingNothing(team, () => withStrictClients(target, () => team.counting(one, deploy), PAUSE_MS));
+    elections = (await termOf(team)) - term;
+    const text = clients.result;
     expect(text).toContain('for a moment no host may fail');
     // An unplanned election can take the place of the step-down.
     expect(new Set(text.match(/^ +step down \S+/gm)).size, text).toBeLessThanOrEqual(1);
@@ -76,6 +93,16 @@ export function upgrade(scenario: Scenario): void {
     expect(text).toContain('engine/bao');
     expect(text).not.toContain('bin/node');
     expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
+  });
+
+  test('it failed no request of clients that never retry, as its report says', () => {
+    process.stdout.write(`upgrade: ${describeOutcome(clients)}, ${elections} Raft terms\n`);
+    expect(clients.requests).toBeGreaterThan(200);
+    expect(clients.result).toMatch(/: \d+ of \d+ requests failed, slowest [\d.]+ s, 3 machines replaced/);
+    // Starved engines elect by themselves, and nothing can hold clients for that.
+    if (elections > 1) return;
+    expect(clients.failures).toEqual([]);
+    expect(clients.result).toMatch(/: 0 of \d+ requests failed/);
   });
 
   test('it changed the leader once, and restarted no engine that served', async () => {
@@ -105,6 +132,13 @@ export function upgrade(scenario: Scenario): void {
     const [first, second] = lists.map((list) => list.filter(({ id, kind }) => id === oldest || kind === 'upgrade'));
     expect(first?.map(({ kind }) => kind)).toEqual(['scheduled', 'upgrade']);
     expect(second).toEqual(first);
+  });
+
+  test('the same clients do fail in a bare step-down', async () => {
+    const { team } = scenario;
+    const stepDown = async () => (await team.admin()).stepDown().then(() => delay(2_000));
+    expect((await withStrictClients(await team.target(), stepDown, PAUSE_MS)).failures).not.toEqual([]);
+    await team.expectHealthy();
   });
 
   test('a git revert of the upgrade is refused with nothing changed, and undoing it has nothing to do', async () => {

@@ -87,6 +87,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['integration/upgrade', 'vault2'],
     ['long/shares/shamir', 'vault2'],
   ],
+  'zero-errors': [['long/zero-errors/servers', 'openbao']],
 };
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */

@@ -13,14 +13,36 @@ import type { Rig } from '../stock/rig.js';
 
 const GUIDE = new URL('../../../docs/guides/client-endpoint.md', import.meta.url);
 
-/** Runs HAProxy on `rig.operator` until the test ends, configured as the guide says but for the addresses. */
-export async function startHaproxy(rig: Rig): Promise<void> {
-  let next = LEASES.first;
-  const configuration = (/```haproxy\n([^`]+)```/.exec(readFileSync(GUIDE, 'utf8'))?.[1] ?? '')
-    .replace('bind :', `bind ${rig.operator}:`)
-    .replaceAll(/10\.0\.0\.\d+/g, () => rig.gateway.replace(/\d+$/, String(next++)));
-  const file = path.join(await temporaryDir(), 'haproxy.cfg');
+/** Servers with one address each, and the files with which HAProxy also serves them in HTTP mode. */
+interface OnServers {
+  readonly servers: readonly string[];
+  readonly pair: { readonly cert: string; readonly key: string };
+  readonly ca: string;
+}
+
+/**
+ * Runs HAProxy on `rig.operator` until the test ends, configured as the guide says but for the addresses and paths.
+ *
+ * @param onServers @default six machines, in TCP mode
+ */
+export async function startHaproxy(rig: Rig, onServers?: OnServers): Promise<void> {
+  const dir = await temporaryDir();
+  const sections = [...readFileSync(GUIDE, 'utf8').matchAll(/```haproxy\n([^`]+)```/g)].map(([, text]) => text);
+  const leases = Array.from({ length: 6 }, (_, index) => rig.gateway.replace(/\d+$/, String(LEASES.first + index)));
+  const configuration = (onServers ? sections : sections.slice(0, 1))
+    .join('\n')
+    .replaceAll('bind :', `bind ${rig.operator}:`)
+    .replaceAll('/etc/haproxy', dir)
+    .replaceAll(/^( +server node(\d)\S* )10\.0\.0\.\d+(.*\n)/gm, (_, start, number, end) => {
+      const address = (onServers?.servers ?? leases)[number - 1];
+      return address ? `${start}${address}${end}` : '';
+    });
+  const file = path.join(dir, 'haproxy.cfg');
   writeFileSync(file, configuration);
+  if (onServers) {
+    writeFileSync(path.join(dir, 'vault.pem'), `${onServers.pair.cert}\n${onServers.pair.key}`);
+    writeFileSync(path.join(dir, 'vault-ca.pem'), onServers.ca);
+  }
   await execa('haproxy', ['-c', '-f', file]);
   const haproxy = execa('haproxy', ['-db', '-f', file], { reject: false });
   onTestFinished(async () => {

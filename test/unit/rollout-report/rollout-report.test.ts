@@ -7,9 +7,9 @@ const RENEWED = { engine: 'vault', version: '1.21.1', nodes: ['a-1', 'b-1', 'c-1
 describe('the summary', () => {
   const line = (changes: Parameters<typeof upgrade>[0] = {}) => summaryLine(rolloutReport(upgrade(changes)));
 
-  test('of an upgrade names versions, machines, gap, losses and the lowest tolerance', () => {
+  test('of an upgrade names versions, failed requests, machines, gap, losses and the lowest tolerance', () => {
     expect(line()).toBe(
-      'upgraded vault 1.19.0 → 1.21.1: 3 machines replaced, write gap 0.70 s, 0 acknowledged writes lost, lowest tolerance 1',
+      'upgraded vault 1.19.0 → 1.21.1: 11 of 200 requests failed, slowest 0.6 s, 3 machines replaced, write gap 0.70 s, 0 acknowledged writes lost, lowest tolerance 1',
     );
   });
 

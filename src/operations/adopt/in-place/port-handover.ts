@@ -1,6 +1,14 @@
 // How the clients' port of one server changes hands (law 19). Open connections stay with the process that accepted them,
 // and a removed member answers that it is sealed. So a process stops first, and is removed directly afterwards.
-import { type AdoptionContext, type RunContext, readyToMove, takeOut, withOtherLeader } from '../members.js';
+import { drainWithdrawn } from '../../../cluster/index.js';
+import {
+  type AdoptionContext,
+  type RunContext,
+  readyToMove,
+  takeOut,
+  withClientsHeld,
+  withOtherLeader,
+} from '../members.js';
 import { type MixedView, survivesStop } from '../mixed-cluster.js';
 import { brokenPaths, servedPaths } from './client-check.js';
 import type { OldServer } from './old-server.js';
@@ -8,8 +16,7 @@ import type { OldServer } from './old-server.js';
 /**
  * Moves a server from the old installation to its node. Can be repeated.
  *
- * An old leader is not asked to step down: it would redirect its open connections to themselves, which the Go client
- * takes for a success. It transfers leadership as it stops.
+ * An old leader is asked to step down only if the others need its vote. Otherwise it transfers leadership as it stops.
  *
  * @throws QuorateError `QRT-HOST-FIREWALL` when the node does not serve a client that the old process serves. That
  * process has the port again then
@@ -38,8 +45,10 @@ export async function takeOverServer(
     throw failure;
   }
   await old.holdClients(true);
-  if (!survivesStop(view, nodeId)) await takeOut(ctx, adoption, nodeId);
-  await old.stop();
+  const isStoppedFirst = survivesStop(view, nodeId);
+  if (!isStoppedFirst) await takeOut(ctx, adoption, nodeId);
+  const run = () => old.stop();
+  await (isStoppedFirst && view.leader === nodeId ? withClientsHeld(ctx, adoption, view, { run, stops: true }) : run());
   await takeOut(ctx, adoption, nodeId);
   await old.holdClients(false);
 }
@@ -49,6 +58,7 @@ export async function handBackServer(ctx: RunContext, adoption: AdoptionContext,
   const agent = await ctx.access.platform.agent(node);
   await agent.setAdmitted(false);
   await adoption.cluster.alongside(node)?.holdClients(false);
+  await drainWithdrawn(ctx, [node]);
   if (!survivesStop(await withOtherLeader(ctx, adoption, node), node)) await takeOut(ctx, adoption, node);
   await agent.leave();
   await takeOut(ctx, adoption, node);

@@ -17,6 +17,7 @@ import type { Image } from '../../stock/systems.js';
 import { BehindJumpHost, quorateIn, startServers } from './jump-host.js';
 import { SPEED } from './rented.js';
 import type { Server } from './servers.js';
+import type { Target } from './strict-clients.js';
 
 const STACK = 'stacks/prod.ts';
 /** The directory on the jump host that the operators' group shares. */
@@ -186,6 +187,12 @@ export class Team extends BehindJumpHost {
   async counting<T>({ address }: Server, work: () => Promise<T>): Promise<T> {
     const entry = await entryOf(this.access, address);
     return await whileCounting(CountingClient.withToken(entry, MOUNT, this.#token, PAUSE_MS[this.kind]), work);
+  }
+
+  /** Port 8200 of each server, for alice's clients. */
+  async target(): Promise<Target> {
+    const { ca } = await entryOf(this.access, this.servers[0].address);
+    return { addresses: this.servers.map(({ address }) => `https://${address}:8200`), ca, token: this.#token };
   }
 
   /** A clone of the repository, on a workstation like that of the first operator, but without the PGP key. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ceremony } from '../../../../src/agent/commands/ceremony.js';
-import { closeLeftOpen } from '../../../../src/agent/commands/open-ceremony.js';
+import { undoTemporarySettings } from '../../../../src/agent/commands/open-ceremony.js';
 import { writeConfiguration } from '../../../../src/agent/node.js';
 import { AgentClient } from '../../../../src/channel/index.js';
 import { ceremonyEngine, takeTurn } from '../../../../src/cluster/keys/ceremony.js';
@@ -74,7 +74,7 @@ test('what a killed agent left open is closed by the next one, in an engine that
   writeConfiguration(node, 'generate-root');
   vault.reload();
   expect(vault.answer(STATUS).status).toBe(200);
-  await closeLeftOpen(node);
+  await undoTemporarySettings(node);
   expect(vault.answer(STATUS).status).toBe(403);
   expect(readFileSync(node.home.configuration, 'utf8')).not.toContain('enable_unauthenticated_access');
 });

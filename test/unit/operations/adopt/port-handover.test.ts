@@ -115,7 +115,7 @@ function model(installed: number, servers: number, isBack: boolean, crashesAt: r
   });
   const store = new MemoryStore();
   const ctx = {
-    access: { platform: { agent }, store },
+    access: { platform: { agent, machines: async () => [] }, store },
     spec: { settings: { performance_multiplier: 1 }, seal: { type: 'transit' } },
     signal: new AbortController().signal,
     lock: { assertHeld: async () => undefined },

@@ -1,0 +1,72 @@
+// An engine that is removed or stops answers its open connections with errors, so they end first (decision 065).
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitUntil } from '../../lib/index.js';
+import { hasPortBlock, SERVING_CODES, slownessOf } from '../../schema/index.js';
+import { membersOf } from '../spec/cluster-spec.js';
+import { activeEngine, addressOf, type StepContext } from './context.js';
+import { whileHolding } from './hold-clients.js';
+import { awaitOpenRequests } from './open-requests.js';
+
+/** A connection counts as idle after one second, and an upload may take a few. */
+const DRAIN_MS = 5_000;
+const POLL_MS = 200;
+/** Time for a load balancer to notice that a node with an address of its own is not ready. */
+const HEALTH_CHECKS_MS = 5_000;
+/** Time for a restarted engine to unseal itself and to reach the leader. */
+const RETURN_MS = 15_000;
+
+/**
+ * Waits until withdrawn nodes have no connections: busy ones end after their next response, and idle ones are reset. Skips
+ * nodes that take traffic, do not answer or have no packet filter, and reports connections that stay.
+ *
+ * @param only IDs of the nodes. @default all
+ */
+export async function drainWithdrawn(context: StepContext, only?: readonly string[]): Promise<void> {
+  const { access, spec, signal, progress } = context;
+  const running = (await access.platform.machines()).filter(({ state }) => state === 'running');
+  let remaining = running.map(({ id }) => id).filter((id) => only?.includes(id) ?? true);
+  const isDrained = async (closeIdle: boolean) => {
+    const countOf = async (id: string) => await (await access.platform.agent(id)).drainConnections({ closeIdle });
+    const counts = await Promise.all(remaining.map((id) => countOf(id).catch(() => null)));
+    remaining = remaining.filter((_, index) => counts[index]);
+    return remaining.length === 0 || undefined;
+  };
+  if (await isDrained(false)) return;
+  // A connection that waits for a slow answer is silent too. One that never gets it must not keep the node.
+  await activeEngine(context)
+    .then((engine) => awaitOpenRequests(context, 'the leader', engine))
+    .catch(() => signal.throwIfAborted());
+  const deadlineMs = DRAIN_MS * slownessOf(spec.settings);
+  if (await waitUntil(() => isDrained(true), { deadlineMs, intervalMs: POLL_MS, signal })) return;
+  progress(`clients still have connections to ${remaining.join(', ')}; their next request may fail`);
+}
+
+/** Restarts an engine. If its node has clients and a packet filter, they first move to the other nodes. */
+export async function restartDrained(context: StepContext, id: string, isLeader: boolean): Promise<void> {
+  const { access, spec, signal } = context;
+  const agent = await access.platform.agent(id);
+  const restart = () => agent.restart();
+  const { admitted, follows, engine } = await agent.status();
+  const hasClients = admitted && !follows && SERVING_CODES.has(engine.health_code ?? 0);
+  if (!hasClients || membersOf(spec).length < 2 || (await agent.drainConnections()) === null) return await restart();
+  const address = await addressOf(context, id);
+  try {
+    await agent.setAdmitted(false);
+    if (!hasPortBlock(address) && spec.balancer_address !== null) await delay(HEALTH_CHECKS_MS, undefined, { signal });
+    await drainWithdrawn(context, [id]);
+    await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
+    if (spec.seal.type !== 'shamir') await awaitWrite(context, address);
+  } finally {
+    await agent.setAdmitted(true);
+  }
+}
+
+async function awaitWrite({ access, signal }: StepContext, address: string): Promise<void> {
+  const engine = await access.logins.connect('operator', address);
+  const write = () =>
+    engine.writeThrough({ signal }).then(
+      () => true,
+      () => undefined,
+    );
+  await waitUntil(write, { deadlineMs: RETURN_MS, intervalMs: POLL_MS, signal });
+}
