@@ -18,8 +18,12 @@ const POLL_MS = 25;
 export async function setClosing(node: Node, closesConnections: boolean): Promise<void> {
   if ((node.closesConnections ?? false) === closesConnections) return;
   node.closesConnections = closesConnections;
-  writeConfiguration(node);
-  await node.supervisor.reload().catch(warn(node, 'the engine did not reload its configuration'));
+  try {
+    writeConfiguration(node);
+    await node.supervisor.reload();
+  } catch (error) {
+    warn(node, 'the engine did not reload its configuration')(error);
+  }
 }
 
 /** The connections of clients, on a node that has a packet filter. */

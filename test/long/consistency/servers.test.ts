@@ -56,7 +56,7 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
     return { before, after: await lab.status(), writes, found: await found };
   }
 
-  test('keeps requests linearizable, and fails no write of a Go client that is redirected to it', async () => {
+  test('keeps requests linearizable, fails no write, and leaves its port for redirects to the new node', async () => {
     // The server's side of a connection to the old node's redirect port.
     const portOn = ({ name, address: ip }: Server) =>
       rented.rig.run(
@@ -71,8 +71,7 @@ describe.runIf(HAS_GO && HAS_RIG)('an old leader that leaves its server at once'
     expect(found, "only the old leader's port leads to the new node").toEqual(
       servers.map((server) => (nodeOn(before, server).id === before.leader ? '8225' : '8215')),
     );
-    expect(writes.none.map(({ error }) => error)).toContain('http-307');
-    expect(writes.go.filter(({ ok }) => !ok)).toEqual([]);
+    expect([...writes.go, ...writes.hvac].filter(({ ok }) => !ok)).toEqual([]);
   });
 
   test('loses nothing if both engines of that server are killed then', async () => {

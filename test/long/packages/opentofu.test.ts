@@ -84,7 +84,7 @@ describe.runIf(IS_THERE)(`a project with OpenTofu${REASON}`, () => {
       await expectCode(0, 'review', '--stack', project.lab);
       project.edit('stacks/lab.ts', OLD, NEW);
       const upgrade = await expectCode(0, 'deploy', project.lab, '--auto-approve');
-      expect(upgrade).toContain(`upgraded openbao ${OLD} → ${NEW}: 1 machine replaced`);
+      expect(upgrade).toMatch(new RegExp(`upgraded openbao ${OLD} → ${NEW}: .*1 machine replaced`));
       expect(await expectCode(0, 'status', project.lab)).toMatch(/: healthy, .*; 1 voter/s);
     });
   });

@@ -47,7 +47,7 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
       const { cert, key } = await authority.issue(server.name, [team.rig.operator, server.address]);
       await team.run(server, `umask 077; ${fileScript(PEM, `${cert}\n${key}`)}`);
     }
-    const token = await team.bootstrap(await team.deploy());
+    const token = await team.bootstrap((await team.quorate('deploy', '--auto-approve')).text);
     const [{ address }] = team.servers;
     admin = new EngineClient({ address: `https://${address}:8200`, tls: { ca: authority.pem }, token: () => token });
     await admin.mounts.enable(MOUNT, { type: 'kv', options: { version: '2' } });

@@ -28,7 +28,8 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of one server', { timeout: 900_000 },
       RentedServers.start('nspawn', ['one', 'two', 'three']),
       StockClients.install(),
     ])) as [{ rented: RentedServers; servers: typeof servers }, StockClients];
-    await rented.deploy(servers, OLD, rented.lab, { peers: {}, options: OPTIONS });
+    rented.declare(servers, OLD, { peers: {}, options: OPTIONS });
+    await rented.lab.deploy();
     const { address } = servers[0];
     const [{ ca }, admin] = await Promise.all([entryOf(rented.access, address), rented.access.admin(address)]);
     target = { addresses: servers.map((one) => `https://${one.address}:8200`), ca, token: admin.tokenInUse ?? '' };

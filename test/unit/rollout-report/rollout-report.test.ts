@@ -13,6 +13,12 @@ describe('the summary', () => {
     );
   });
 
+  test('counts the requests of the client that keeps its connections too', () => {
+    const samples = [sampleAt(1, BEGIN, 1_540, { proof: 'lost' }), failedAt(2, BEGIN + 200, 5)];
+    const keptCanary = { policy: 'none', connection: 'kept' as const, samples, problem: null };
+    expect(line({ keptCanary })).toMatch(/: 12 of 202 requests failed, slowest 1.5 s, .* 1 acknowledged write lost/);
+  });
+
   test('of the same version says that it was renewed, or repaired when the replaced machines were dead', () => {
     const before = { ...upgrade().before, version: '1.21.1' };
     expect(line({ before, canary: null })).toBe('renewed vault 1.21.1: 3 machines replaced, lowest tolerance 1');

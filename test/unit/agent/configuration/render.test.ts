@@ -4,7 +4,9 @@ import {
   renderEngineConfiguration,
 } from '../../../../src/agent/configuration/render.js';
 import { agentHome } from '../../../../src/agent/home.js';
-import type { RuntimeConfiguration } from '../../../../src/schema/index.js';
+import { additionsOf } from '../../../../src/engine/options/additions.js';
+import { readStanza, type Stanza } from '../../../../src/engine/options/stanza.js';
+import type { EngineOptions, RuntimeConfiguration } from '../../../../src/schema/index.js';
 import { CONFIGURATION, IDENTITY, TEMPLATE } from '../../../support/agent/machine.js';
 
 const HOME = agentHome('/machine');
@@ -35,6 +37,19 @@ function attribute(text: string, name: string): string | undefined {
 }
 
 describe('the listener', () => {
+  it("closes connections only when told to, and keeps the stack's own response headers", () => {
+    const headersOf = (response_headers: EngineOptions['response_headers'], closesConnections: boolean) => {
+      const additions = additionsOf({ ...(response_headers && { response_headers }) }, CONFIGURATION.engine);
+      const { listener } = readStanza(render({ configuration: { ...CONFIGURATION, additions }, closesConnections }));
+      return (listener as { tcp: Stanza }).tcp['custom_response_headers'];
+    };
+    const [own, closing] = [{ 'X-Team': ['a'] }, { Connection: ['close'] }];
+    expect(headersOf(undefined, false)).toBeUndefined();
+    expect(headersOf(undefined, true)).toEqual({ default: closing });
+    expect(headersOf({ '2xx': { 'X-Team': 'a' } }, true)).toEqual({ '2xx': own, default: closing });
+    expect(headersOf({ default: { 'X-Team': 'a' } }, true)).toEqual({ default: { ...own, ...closing } });
+  });
+
   it('demands the agent’s own certificate while it is closed, and trusts no other authority', () => {
     const text = render({ listener: 'closed' });
     expect(attribute(text, 'tls_require_and_verify_client_cert')).toBe('true');

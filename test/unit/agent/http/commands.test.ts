@@ -92,13 +92,15 @@ describe('the commands of a member', () => {
     expect((await agent.status()).configuration.digest).toBe(digestOf(CONFIGURATION));
   });
 
-  it('store durably whether the node is admitted', async () => {
+  it('store durably whether the node is admitted, and close connections once it is withdrawn', async () => {
     const { node } = fakeNode();
     const { agent } = await reach(node);
     await agent.setAdmitted(true);
+    expect(node.closesConnections).toBeUndefined();
     expect(JSON.parse(readFileSync(node.home.state, 'utf8')).admitted).toBe(true);
     await agent.setAdmitted(false);
     expect(JSON.parse(readFileSync(node.home.state, 'utf8')).admitted).toBe(false);
+    expect(node.closesConnections).toBe(true);
   });
 
   it('take a node out of service: it is not admitted any more, and its engine is stopped', async () => {
