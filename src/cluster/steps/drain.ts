@@ -46,13 +46,14 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
   const { access, spec, signal } = context;
   const agent = await access.platform.agent(id);
   const restart = () => agent.restart();
-  const { admitted, follows, engine } = await agent.status();
+  const { admitted, follows, engine, holds_virtual_ip } = await agent.status();
   const hasClients = admitted && !follows && SERVING_CODES.has(engine.health_code ?? 0);
   if (!hasClients || membersOf(spec).length < 2 || (await agent.drainConnections()) === null) return await restart();
   const address = await addressOf(context, id);
   try {
     await agent.setAdmitted(false);
-    if (!hasPortBlock(address) && spec.balancer_address !== null) await delay(HEALTH_CHECKS_MS, undefined, { signal });
+    const isBalanced = spec.balancer_address !== null && holds_virtual_ip === undefined;
+    if (isBalanced && !hasPortBlock(address)) await delay(HEALTH_CHECKS_MS, undefined, { signal });
     await drainWithdrawn(context, [id]);
     await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
     if (spec.seal.type !== 'shamir') await awaitWrite(context, address);
