@@ -8,11 +8,10 @@ import type { Server } from '../../support/platforms/hosts/servers.js';
 import { Team } from '../../support/platforms/hosts/team.js';
 import { cutAllPower, equip, expectBackUnattended } from '../../support/stock/hardware.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
+import { recoverFrom } from '../../support/troubles/recovery.js';
 import type { Member } from '../../support/troubles/scene.js';
-import { followStatus, observeStatus } from '../../support/troubles/status.js';
 
 const timeout = 1_200_000;
-const print = (line: string) => process.stdout.write(`${line}\n`);
 const failure = (code: string) => ({ exitCode: 1, text: expect.stringContaining(code) });
 
 /** The agent is suspended meanwhile, so that it does not start the engine again. */
@@ -54,15 +53,12 @@ describe.runIf(HAS_RIG)('three servers with the peer seal', { timeout }, () => {
     const before = await team.lab.status();
     const server = team.servers.find((one) => nodeOn(before, one).state === state) as Server;
     const node = nodeOn(before, server);
-    await team.counting(team.servers.find((one) => one !== server) as Server, async () => {
-      await cause(node, server);
-      await observeStatus(team.lab, `status reports ${code}`, ({ problems }) =>
-        problems.some((problem) => problem.code === code && problem.message.includes(node.id)),
-      );
-      await followStatus(team.lab, print);
-    });
-    await team.expectHealthy();
-    await team.expectSecret();
+    await team.counting(team.servers.find((one) => one !== server) as Server, () =>
+      recoverFrom(team, {
+        cause: () => cause(node, server),
+        reported: (problem) => problem.code === code && problem.message.includes(node.id),
+      }),
+    );
   }
 
   test('are deployed', async () => team.logIn(await team.deploy()));
@@ -105,16 +101,14 @@ describe.runIf(HAS_RIG)('three servers with the peer seal', { timeout }, () => {
     test('the advice of status repairs a damaged data file', () =>
       repair('standby', 'QRT-DATA-DAMAGED', (node, server) => team.run(server, damageData(node))));
 
-    test('the advice of status repairs a power cut of all servers', async () => {
-      await cutAllPower(team.rig, names());
-      await Promise.all(names().map((name) => team.rig.booted(name)));
-      await observeStatus(team.lab, 'status advises to unseal', ({ problems }) =>
-        problems.some(({ fix }) => fix.includes('quorate unseal prod')),
-      );
-      await followStatus(team.lab, print);
-      await team.expectHealthy();
-      await team.expectSecret();
-    });
+    test('the advice of status repairs a power cut of all servers', () =>
+      recoverFrom(team, {
+        cause: async () => {
+          await cutAllPower(team.rig, names());
+          await Promise.all(names().map((name) => team.rig.booted(name)));
+        },
+        reported: ({ fix }) => fix.includes('quorate unseal prod'),
+      }));
 
     test('with TPMs, the servers come back from a power cut by themselves', async () => {
       await Promise.all(names().map((name) => equip(team.rig, name, 'tpm')));

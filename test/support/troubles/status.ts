@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Problem, StatusReport } from '../../../src/schema/index.js';
-import type { Lab, Outcome } from '../labs/lab.js';
+import type { Lab } from '../labs/lab.js';
 import { until } from '../until.js';
 
 export const POLL_MS = 3_000;
@@ -11,33 +11,65 @@ export const PATIENCE_MS = 300_000;
 /** A trouble that needs more commands is not repaired by them. */
 const MOST_COMMANDS = 3;
 
+export type Operator = Pick<Lab, 'status' | 'quorate'>;
+
+/** Advice that is not a command of Quorate, and how the operator follows it. */
+export interface ManualStep {
+  /** Is matched against the fix of each problem. */
+  readonly advice: RegExp;
+  readonly follow: (match: RegExpExecArray, problem: Problem) => Promise<unknown>;
+}
+
 /** Runs `quorate status` until it shows this. */
-export function observeStatus(lab: Lab, what: string, shows: (report: StatusReport) => boolean): Promise<StatusReport> {
+export function observeStatus(
+  operator: Operator,
+  what: string,
+  shows: (report: StatusReport) => boolean,
+): Promise<StatusReport> {
   const ask = async () => {
-    const report = await lab.status();
+    const report = await operator.status();
     return shows(report) ? report : await delay(POLL_MS, { not: report });
   };
   return until(what, ask, PATIENCE_MS);
 }
 
-/** Types the first command that status says to run, until the cluster is healthy. */
-export async function followStatus(lab: Lab, onTyped: (line: string) => void): Promise<void> {
-  const outcomes: Outcome[] = [];
+/**
+ * Types the first command that status says to run, until the cluster is healthy.
+ *
+ * @param byHand comes before any command, and is done once for each distinct text that matches
+ */
+export async function followStatus(
+  operator: Operator,
+  onTyped: (line: string) => void,
+  byHand: readonly ManualStep[] = [],
+): Promise<void> {
+  const printed: string[] = [];
+  const done = new Set<string>();
+  const manualIn = (problems: readonly Problem[]) =>
+    problems
+      .flatMap((problem) => byHand.map(({ advice, follow }) => ({ problem, follow, match: advice.exec(problem.fix) })))
+      .find(({ match }) => match && !done.has(match[0]));
   for (;;) {
     const { problems } = await observeStatus(
-      lab,
-      'status is healthy or names a command',
-      (report) => report.healthy || commandIn(report.problems) !== undefined,
+      operator,
+      'status is healthy or says what to do',
+      ({ healthy, problems }) => healthy || (manualIn(problems) ?? commandIn(problems)) !== undefined,
     );
+    const manual = manualIn(problems);
+    if (manual?.match) {
+      done.add(manual.match[0]);
+      await manual.follow(manual.match, manual.problem);
+      onTyped(`by hand for ${manual.problem.code}: ${manual.match[0]}`);
+      continue;
+    }
     const command = commandIn(problems);
     if (command === undefined) return;
-    const story = [...outcomes.map(({ text }) => text), JSON.stringify(problems)].join('\n');
-    expect(outcomes.length, story).toBeLessThan(MOST_COMMANDS);
+    expect(printed.length, [...printed, JSON.stringify(problems)].join('\n')).toBeLessThan(MOST_COMMANDS);
     // The flag stands for the "yes" of a person at a terminal.
-    const outcome = await lab.quorate(command[0] === 'deploy' ? [...command, '--auto-approve'] : command);
+    const outcome = await operator.quorate(command[0] === 'deploy' ? [...command, '--auto-approve'] : command);
     const failure = outcome.exitCode === 0 ? '' : ` (failed: ${outcome.stderr.slice(-600)})`;
     onTyped(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}${failure}`);
-    outcomes.push(outcome);
+    printed.push(outcome.text);
   }
 }
 

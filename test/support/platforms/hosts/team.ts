@@ -14,6 +14,7 @@ import { PAUSE_MS } from '../../labs/own-machines.js';
 import { SimulatedMac } from '../../mac.js';
 import type { Kind } from '../../stock/hypervisor.js';
 import type { Image } from '../../stock/systems.js';
+import type { Read } from '../../troubles/outside-client.js';
 import { BehindJumpHost, quorateIn, startServers } from './jump-host.js';
 import { SPEED } from './rented.js';
 import type { Server } from './servers.js';
@@ -168,6 +169,12 @@ export class Team extends BehindJumpHost {
       const secrets = (await this.access.admin(address)).kv2(MOUNT);
       await expect.poll(async () => (await secrets.get('kept'))?.data).toEqual({ value: 'from the beginning' });
     }
+  }
+
+  /** How a client reads that secret from the servers. */
+  async readOfSecret(): Promise<Read> {
+    const { ca } = await entryOf(this.access, this.servers[0].address);
+    return { servers: this.servers.map(({ address }) => address), path: `${MOUNT}/data/kept`, ca, token: this.#token };
   }
 
   /** Exports the shares and the latest snapshot, and expects that the holder can open it with them. */
