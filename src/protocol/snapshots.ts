@@ -116,6 +116,8 @@ export const snapshotState = z.object({
   copy_failure: attempt.nullable(),
   /** Key-value engines that the newest one shows to be readable by the leader alone; agents of earlier versions do not look. */
   unsaved: z.number().optional(),
+  /** Ids of the snapshots that are dated in the future, which the schedule ignores; left out for none. */
+  future: z.array(z.string()).optional(),
 });
 export type SnapshotState = z.infer<typeof snapshotState>;
 

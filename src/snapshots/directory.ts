@@ -15,6 +15,7 @@ import {
   type SnapshotOrigin,
   snapshotManifest,
 } from '../protocol/index.js';
+import { isInFuture, newestFirst } from './order.js';
 import { receive } from './receive.js';
 import { isOrdinary } from './retention.js';
 import type { ArchiveInfo, EntryListener } from './verify/archive.js';
@@ -43,7 +44,7 @@ export class SnapshotDir {
     // A replica may be from before a restore that this disk has not seen.
     const names = new Set(await readdir(this.dir));
     const newest = (await this.list())
-      .filter(({ id }) => !names.has(`${id}${REPLICA}`))
+      .filter(({ id, taken }) => !names.has(`${id}${REPLICA}`) && !isInFuture(taken, Date.now()))
       .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
     const draft = isOrdinary(origin) ? this.draft() : this.escrowDraft;
     try {
@@ -86,7 +87,7 @@ export class SnapshotDir {
     const found = await Promise.all(
       names.filter((name) => name.endsWith('.json')).map((name) => this.read(name.slice(0, -'.json'.length))),
     );
-    return found.filter((manifest) => manifest !== undefined).sort((a, b) => (a.id < b.id ? 1 : -1));
+    return newestFirst(found.filter((manifest) => manifest !== undefined));
   }
 
   /** The manifest of a snapshot; `latest` is the newest one that is not in escrow. @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` */

@@ -4,6 +4,7 @@ export { allCopies, fetchCopy, newestCopy } from './copies/read-copies.js';
 export type { SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
 export { SnapshotDir } from './directory.js';
 export { freeSpace } from './free-space.js';
+export { isInFuture, newestFirst } from './order.js';
 export { peerFingerprintIn } from './peer-fingerprint.js';
 export { generationsIn, peerKeysIn } from './peer-generations.js';
 export { isOrdinary, retained, superfluous } from './retention.js';

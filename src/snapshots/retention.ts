@@ -1,4 +1,5 @@
 import { daysKept, type Retention, type SnapshotManifest } from '../protocol/index.js';
+import { isInFuture } from './order.js';
 
 /** The fields of a snapshot that decide whether it has expired. */
 export type Dated = Pick<SnapshotManifest, 'id' | 'kind' | 'taken'>;
@@ -18,11 +19,18 @@ export function isOrdinary({ kind }: Pick<SnapshotManifest, 'kind'>): boolean {
 /**
  * The snapshots that may be deleted. Of the scheduled ones, the newest of each hour, day and week is kept, for as many
  * of them as `retention` says. Others are kept until they are older than everything that the schedule keeps. The newest
- * snapshot is always kept, and beside it the newest in escrow, which counts for none of this.
+ * snapshot is always kept, and beside it the newest in escrow, which counts for none of this. Those that are dated in
+ * the future are thinned out among themselves, and make no other expire.
  *
  * @param now milliseconds since the epoch
  */
 export function superfluous<T extends Dated>(snapshots: readonly T[], retention: Retention, now: number): readonly T[] {
+  const future = snapshots.filter(({ taken }) => isInFuture(taken, now));
+  const past = snapshots.filter(({ taken }) => !isInFuture(taken, now));
+  return [future, past].flatMap((group) => expiredAmong(group, retention, now));
+}
+
+function expiredAmong<T extends Dated>(snapshots: readonly T[], retention: Retention, now: number): readonly T[] {
   const { hourly, daily, weekly } = retention;
   const newestFirst = [...snapshots].sort((a, b) => Date.parse(b.taken) - Date.parse(a.taken));
   const scheduled = newestFirst.filter(({ kind }) => kind === 'scheduled');

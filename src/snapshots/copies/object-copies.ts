@@ -10,6 +10,7 @@ import {
   snapshotKind,
   snapshotManifest,
 } from '../../protocol/index.js';
+import { newestFirst } from '../order.js';
 import type { SnapshotCopies, StoredCopy } from './snapshot-copies.js';
 
 /**
@@ -57,7 +58,7 @@ export class ObjectCopies implements SnapshotCopies {
   async list(): Promise<readonly StoredCopy[]> {
     const keys = await this.tell('list', () => this.bucket.list(this.root));
     const found = keys.flatMap((key) => idIn(this.root, key) ?? []);
-    return found.map((one) => ({ ...one, taken: dateOf(one.id) })).sort((a, b) => (a.id < b.id ? 1 : -1));
+    return newestFirst(found.map((one) => ({ ...one, taken: dateOf(one.id) })));
   }
 
   async manifest(copy: StoredCopy): Promise<SnapshotManifest | null> {
