@@ -17,7 +17,7 @@ const AGENT_SOURCES = {
     'lib/os/',
   ],
   storage: [
-    'snapshots/(directory|free-space|receive|retention).ts',
+    'snapshots/(directory|free-space|order|receive|retention).ts',
     'snapshots/copies/',
     'snapshots/verify/(archive|protobuf|sealed-keys|stored|versioned-secrets).ts',
     'object-storage/(bucket|open|s3/bucket|s3/client).ts',

@@ -135,7 +135,22 @@ export {
 export { failingBackground, uncheckedBackground } from './status/background.js';
 export { quorumLost } from './status/cause.js';
 export { expiringAuthorities } from './status/certificates.js';
+export {
+  agentFindings,
+  bad,
+  badProblems,
+  type Check,
+  checkOf,
+  type Finding,
+  GOOD,
+  observedWith,
+  overdueProblems,
+  UNCHECKED,
+  unknown,
+} from './status/checks.js';
+export { electionFindings, lostAuditFindings, pastIncidents, restartFindings } from './status/incidents.js';
 export { lostSlots } from './status/lost-slots.js';
+export { connectedNodes, ownRedirect, PATH_SYMPTOMS, pathsTo, peerFinding } from './status/paths.js';
 export type { SealServerView } from './status/problems.js';
 export { statusOf } from './status/report.js';
 export { virtualIpOf } from './status/virtual-ip.js';

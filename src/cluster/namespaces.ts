@@ -28,11 +28,11 @@ const listing = z.object({
   }),
 });
 
-/** The sealable namespaces as the active node reports them; none without one, or while it denies the request. */
+/** The sealable namespaces as the active node reports them; none without one, or while it denies the request. Null if it fails. */
 export async function sealableNamespaces(
   view: Pick<ClusterView, 'logins' | 'reader'>,
   observation: Observation,
-): Promise<readonly SealableNamespace[]> {
+): Promise<readonly SealableNamespace[] | null> {
   const leader = leaderOf(observation);
   const release = leader?.observed.report?.release;
   if (
@@ -50,7 +50,7 @@ async function sealableAt({ logins, reader }: Pick<ClusterView, 'logins' | 'read
     const all = await readNamespaces(await logins.as(reader, address));
     return all.flatMap(({ sealed, ...rest }) => (sealed === null ? [] : [{ ...rest, sealed }]));
   } catch (error) {
-    if (error instanceof EngineError || error instanceof EngineUnreachable) return [];
+    if (error instanceof EngineError || error instanceof EngineUnreachable) return null;
     throw error;
   }
 }
@@ -106,7 +106,7 @@ export function namespaceRisk(namespaces: readonly SealableNamespace[]): Risk | 
 export async function namespaceWarning(context: JobContext): Promise<string | null> {
   if (!engineCapabilities(context.spec.engine).sealableNamespaces) return null;
   const address = await activeAddress(context).catch(() => null);
-  const risk = address === null ? null : namespaceRisk(await sealableAt(context.access, address));
+  const risk = address === null ? null : namespaceRisk((await sealableAt(context.access, address)) ?? []);
   return risk && `${risk.code}: ${risk.message}`;
 }
 

@@ -11,6 +11,7 @@ export type { MachineDriver } from './driver.js';
 export { EarlyUpload } from './hosted/early-upload.js';
 export { ClientAccess, type Endpoint, redirectsClients } from './hosted/firewall/client-access.js';
 export { firewallCommands, firewallFix, rejectedRedirect } from './hosted/firewall/commands.js';
+export { NodeAccess } from './hosted/firewall/node-access.js';
 export { type Firewall, readFirewall } from './hosted/firewall/read.js';
 export { assertNotServed, type ForeignEngine, foreignEngines } from './hosted/foreign-engines.js';
 export { isPublished, transferImage } from './hosted/image-transfer.js';

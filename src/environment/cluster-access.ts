@@ -84,11 +84,14 @@ export async function observeWithSettings(
       readonly observation: Observation;
       readonly urls: PublishedUrls;
       readonly namespaces: readonly SealableNamespace[];
+      /** What the leader was asked for and did not report. */
+      readonly unread: readonly string[];
     }
   | undefined
 > {
   let urls: PublishedUrls = { urls: [], unread: [] };
-  let namespaces: readonly SealableNamespace[] = [];
+  let namespaces = [] as readonly SealableNamespace[] | null;
+  const unread: string[] = [];
   const observed = await withObservation(environment, async (access, spec, opState) => {
     const observation = await observeWithRetry(access, spec, opState, progress);
     const check = new SettingsCheck(access, spec, 'configure', scope);
@@ -99,10 +102,12 @@ export async function observeWithSettings(
     ]);
     [namespaces, urls] = others;
     const { cluster } = observation.observed;
+    if (cluster?.membership && !check.isCompared) unread.push('settings');
+    if (namespaces === null) unread.push('namespaces');
     const refused = cluster && check.refusal && { cluster: { loginFailure: check.refusal, ...cluster } };
     return { ...observation, observed: { ...observation.observed, ...refused, differences } };
   });
-  return observed && { ...observed, urls, namespaces };
+  return observed && { ...observed, urls, namespaces: namespaces ?? [], unread };
 }
 
 async function withObservation(

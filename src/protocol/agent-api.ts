@@ -6,6 +6,7 @@ import { peer } from './configuration.js';
 import { identityDocument } from './identity.js';
 import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
+import { observations } from './observations.js';
 import { peerSealStatus } from './peer-seal.js';
 import { sealType } from './seals.js';
 import { auditFileFailures } from './server-files.js';
@@ -160,6 +161,8 @@ export const agentStatus = z.object({
   background: backgroundState.optional(),
   /** What keeps the node from taking part; agents of earlier versions do not look. */
   faults: z.array(nodeFault).default([]),
+  /** Only from members; agents of earlier versions do not send it. */
+  observations: observations.optional(),
   engine: z.object({
     release: engineRelease.nullable(),
     process: z.enum(['running', 'stopped', 'backing-off']),

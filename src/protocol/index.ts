@@ -17,6 +17,7 @@ export * from './machine-paths.js';
 export * from './names.js';
 export * from './node-address.js';
 export * from './node-fault.js';
+export * from './observations.js';
 export * from './outbound.js';
 export * from './peer-seal.js';
 export * from './seals.js';

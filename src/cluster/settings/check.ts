@@ -41,6 +41,11 @@ export class SettingsCheck {
     return this.#found ?? [];
   }
 
+  /** Whether the last call has compared the settings. */
+  get isCompared(): boolean {
+    return this.#found !== null;
+  }
+
   /** Makes the next call compare the settings again. */
   forget(): void {
     this.#found = null;

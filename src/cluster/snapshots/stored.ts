@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '../../channel/index.js';
 import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { isOrdinary, type SnapshotDir } from '../../snapshots/index.js';
+import { isOrdinary, newestFirst, type SnapshotDir } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import { list } from '../plan/context.js';
 import { holdersAmong, manifestsOn, snapshotDisks } from './disks.js';
@@ -30,13 +30,13 @@ export interface KeptSnapshots {
 export async function storedSnapshots({ platform, snapshots }: Access): Promise<KeptSnapshots> {
   const [here, { disks, silent }] = await Promise.all([snapshots.list(), snapshotDisks(platform)]);
   const distinct = new Map([...manifestsOn(disks), ...here].map((manifest) => [manifest.id, manifest]));
-  const kept = [...distinct.values()].map((manifest): StoredSnapshot => {
+  const kept = newestFirst([...distinct.values()]).map((manifest): StoredSnapshot => {
     const machines = holdersAmong(disks, manifest.id)
       .map(({ machine }) => machine.id)
       .sort((a, b) => Number(b === manifest.taken_by) - Number(a === manifest.taken_by));
     return { manifest, machine: here.includes(manifest) ? null : (machines[0] ?? null), machines };
   });
-  return { kept: kept.sort((a, b) => (a.manifest.id < b.manifest.id ? 1 : -1)), silent };
+  return { kept, silent };
 }
 
 /**

@@ -19,7 +19,7 @@ import {
 import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
 import { type Environment, fetchSnapshot, withCluster, withCopies } from '../../environment/index.js';
 import { QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
-import { assertFits, isOrdinary, newestCopy } from '../../snapshots/index.js';
+import { assertFits, isOrdinary, newestCopy, newestFirst } from '../../snapshots/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { joinRemaining } from '../job/join-remaining.js';
 import { operate } from '../job/operate.js';
@@ -247,7 +247,7 @@ async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
   const own = (await ownKept(origin))[0]?.manifest ?? null;
   const shipped = await withShipped(origin, newestCopy);
   if (own === null || shipped === null) return own ?? shipped;
-  return own.id >= shipped.id ? own : shipped;
+  return own.id === shipped.id || newestFirst([own, shipped])[0] === own ? own : shipped;
 }
 
 /** Copies the newest snapshot into the directory of the environment that takes over, and verifies it there. */

@@ -26,6 +26,7 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     },
     pid: null,
     restarts: 0,
+    exits: [],
     startedWith: null,
     lastError: null,
     start: async () => {

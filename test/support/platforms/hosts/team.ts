@@ -76,7 +76,7 @@ export class Team extends BehindJumpHost {
 
   /** The version in the stack. */
   get version(): string {
-    return /Engine\.openbao\('(.+?)'\)/.exec(readFileSync(join(this.lab.dir, STACK), 'utf8'))?.[1] ?? '';
+    return /Engine\.openbao\('(.+?)'/.exec(readFileSync(join(this.lab.dir, STACK), 'utf8'))?.[1] ?? '';
   }
 
   /** Runs a shell script as root. */
