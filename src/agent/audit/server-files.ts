@@ -5,12 +5,15 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { writeDurably } from '../../lib/atomic-file.js';
+import { tryParseJson } from '../../lib/json.js';
 import {
   type AuditFileFailures,
   auditFileFailures,
   auditSpoolOf,
+  droppedLines,
   type IdentityDocument,
   identityDocument,
+  type Observations,
   reasonOf,
   servicesLayout,
 } from '../../protocol/index.js';
@@ -23,11 +26,15 @@ const MISSING_MS = 2_000;
 /** Bytes that may wait. More would endanger the disk with the engine's data. */
 const BACKLOG = 256 * CHUNK;
 const NEWLINE = 0x0a;
+/** The service touches its report at every pass. A file system that hangs stops it. */
+const SILENT_MS = 60_000;
 
 /** Appends the complete lines of a spool to a file, which is opened for each batch. A crash can repeat lines. */
 export class AuditFileWriter {
   #offset: number;
   #freed = 0;
+  /** Dropped lines that are not in the record yet, because the disk may be full. */
+  #unrecorded = 0;
   #missingSince: number | undefined;
   #last: Pick<fs.Stats, 'uid' | 'gid' | 'mode'> | undefined;
 
@@ -47,10 +54,24 @@ export class AuditFileWriter {
       try {
         if (this.#exists(now)) this.#copy(spool, size);
       } catch (error) {
-        while (size - this.#offset > this.backlog) this.#advance(this.#linesIn(spool, size).length || CHUNK);
+        while (size - this.#offset > this.backlog) this.#drop(this.#linesIn(spool, size));
         throw error;
+      } finally {
+        this.#recordDropped();
       }
     });
+  }
+
+  #drop(lines: Buffer): void {
+    this.#advance(lines.length || CHUNK);
+    for (let at = lines.indexOf(NEWLINE); at !== -1; at = lines.indexOf(NEWLINE, at + 1)) this.#unrecorded += 1;
+  }
+
+  #recordDropped(): void {
+    if (this.#unrecorded === 0) return;
+    const lines = (droppedFrom(this.spool)?.lines ?? 0) + this.#unrecorded;
+    writeDurably(recordOf(this.spool), JSON.stringify({ lines, at: new Date().toISOString() }), 0o644);
+    this.#unrecorded = 0;
   }
 
   #copy(spool: number, size: number): void {
@@ -101,7 +122,23 @@ export class AuditFileWriter {
 }
 
 const isThere = (path: string) => fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+const recordOf = (spool: string) => `${spool}.dropped`;
 const failuresFile = (name: string) => `${servicesLayout(name).runtime}/audit/failures.json`;
+
+/** What was dropped from a spool, until somebody deletes the record. */
+export function droppedFrom(spool: string) {
+  const text = withForeignFile(recordOf(spool), (file) => fs.readFileSync(file, 'utf8'));
+  return droppedLines.safeParse(tryParseJson(text ?? '')).data;
+}
+
+/** The audit files of a node's server that have lost lines. */
+export function droppedAuditOf({ services, environment, machine_id }: IdentityDocument): Observations['dropped_audit'] {
+  return (services?.audit_files ?? []).flatMap((file) => {
+    const spool = auditSpoolOf(servicesLayout(`${environment}-${machine_id}`).root, file);
+    const dropped = droppedFrom(spool);
+    return dropped ? { ...dropped, file, record: recordOf(spool) } : [];
+  });
+}
 
 /** Runs until SIGTERM, which comes after the engine has stopped. @param name `ENVIRONMENT-ID` */
 export function continueAuditFiles(name: string): void {
@@ -120,6 +157,7 @@ export function continueAuditFiles(name: string): void {
     });
     const report = JSON.stringify(failures);
     if (report !== reported) writeDurably(failuresFile(name), report, 0o644);
+    else fs.utimesSync(failuresFile(name), new Date(), new Date());
     reported = report;
   };
   setInterval(() => flush(performance.now()), POLL_MS);
@@ -136,6 +174,11 @@ export function auditFileFailuresOf(identity: IdentityDocument): AuditFileFailur
   if (files === undefined) return undefined;
   const name = `${identity.environment}-${identity.machine_id}`;
   try {
+    if (Date.now() - fs.statSync(failuresFile(name)).mtimeMs > SILENT_MS)
+      return files.map((file) => ({
+        file,
+        reason: `quorate-${name}-audit.service hangs, probably on that file system`,
+      }));
     return auditFileFailures.parse(JSON.parse(fs.readFileSync(failuresFile(name), 'utf8')));
   } catch {
     return files.map((file) => ({ file, reason: `quorate-${name}-audit.service is not running` }));

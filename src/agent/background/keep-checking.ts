@@ -1,7 +1,7 @@
 import { reasonOf } from '../../protocol/index.js';
-import { lastPage, nextPage } from '../commands/logs.js';
-import { logEntries } from '../engine/log-file.js';
+import { LogFollower } from '../engine/log-follower.js';
 import { briefly, type Node } from '../node.js';
+import { observerOf } from '../watch/observer.js';
 import { LoggedFailures } from './logged-failures.js';
 import { Survey } from './survey.js';
 
@@ -10,8 +10,6 @@ const POLL_MS = 5_000;
 const SURVEY_MS = { least: 10_000, perMount: 1_000, most: 10 * 60_000 };
 const RECHECK_MS = 30_000;
 const MOUNT_CHANGED = /^\S+ \[INFO\] +\S+: (successful mount|successfully unmounted|mount tuning of description)/;
-/** 16 MiB, the size at which the log is rotated. */
-const MOST_PAGES = 32;
 
 /** Keeps `node.background` up to date while this node is the leader, so that `status` and metrics cost no request. */
 export function keepCheckingBackground(node: Node): void {
@@ -29,6 +27,7 @@ export function keepCheckingBackground(node: Node): void {
       node.background = undefined;
     }
     await term?.check(Date.now());
+    if (!node.background?.unchecked) observerOf(node).checked('background');
   };
   const poll = (): void =>
     void check()
@@ -41,7 +40,7 @@ export function keepCheckingBackground(node: Node): void {
 class Term {
   readonly #logged = new LoggedFailures();
   readonly #survey = new Survey();
-  #cursor: string | undefined;
+  readonly #log: LogFollower;
   #changedAt = Date.now();
   #fullSurveyAt = 0;
   #surveyAt = 0;
@@ -52,13 +51,16 @@ class Term {
   constructor(
     private readonly node: Node,
     readonly since: number,
-  ) {}
+  ) {
+    this.#log = new LogFollower(node.home.engineLog);
+  }
 
   async check(now: number): Promise<void> {
     await this.#readLog(now);
     const least = Math.max(SURVEY_MS.least, SURVEY_MS.perMount * this.#survey.mountCount);
     const interval = Math.min(SURVEY_MS.most, Math.max(least, (now - this.#changedAt) / 4));
-    const isFull = now - this.#fullSurveyAt >= interval;
+    // The clock may have been set back.
+    const isFull = Math.abs(now - this.#fullSurveyAt) >= interval;
     const logged = this.#logged.current(now);
     const isFailing = this.#failedSurveys > 0 || logged.length > 0 || this.#survey.needsRecheck(now);
     if (isFull || (isFailing && now - this.#surveyAt >= RECHECK_MS)) await this.#ask(isFull, now);
@@ -66,17 +68,11 @@ class Term {
   }
 
   async #readLog(now: number): Promise<void> {
-    const path = this.node.home.engineLog;
-    for (let page = 0; page < MOST_PAGES; page += 1) {
-      const { lines, cursor } = await (this.#cursor ? nextPage(path, this.#cursor) : lastPage(path, Infinity));
-      if (cursor === this.#cursor) return;
-      this.#cursor = cursor;
-      for (const entry of logEntries(lines)) {
-        if (Date.parse(entry.slice(0, entry.indexOf(' '))) < this.since) continue;
-        if (MOUNT_CHANGED.test(entry)) this.#changedAt = now;
-        this.#logged.note(entry);
-      }
-    }
+    await this.#log.read((entry, at) => {
+      if (at < this.since) return;
+      if (MOUNT_CHANGED.test(entry)) this.#changedAt = now;
+      this.#logged.note(entry);
+    });
   }
 
   async #ask(isFull: boolean, now: number): Promise<void> {

@@ -9,6 +9,7 @@ import { type AgentStatus, asPeerSeal } from '../../protocol/index.js';
 import { holdsVirtualIp } from '../entry/virtual-ip.js';
 import { briefly, type Node } from '../node.js';
 import { isWithPeerSeal } from '../state.js';
+import { observerOf } from '../watch/observer.js';
 import { filesOf } from './own-files.js';
 
 type EngineView = AgentStatus['engine'];
@@ -81,6 +82,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     audit: node.audit.state,
     ...(answers.is_leader && { background: node.background }),
     faults: [...node.faults.all],
+    ...(node.identity.role === 'member' && { observations: observerOf(node).report() }),
     engine: {
       ...answers,
       ...(isPeerSealed(node) && { seal_type: asPeerSeal(answers.seal_type) }),

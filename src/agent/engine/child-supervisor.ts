@@ -9,6 +9,7 @@ import { terminateEngine } from '../../lib/terminate.js';
 import { reasonOf } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
 import type { AgentLog } from '../log.js';
+import { MOST_EXITS, type UnplannedExit } from './exits.js';
 import { lastErrorLine, rotateLog } from './log-file.js';
 import type { EngineProcess, EngineSupervisor } from './supervisor.js';
 
@@ -37,6 +38,7 @@ const LOG_CHECK_MS = 60_000;
 
 /** Runs the engine as a child process of the agent, and restarts it with growing delays when it exits by itself. */
 export class ChildSupervisor implements EngineSupervisor {
+  exits: readonly UnplannedExit[] = [];
   private running: ChildProcess | undefined;
   private identity: ProcessIdentity | null = null;
   private retry: NodeJS.Timeout | undefined;
@@ -184,9 +186,17 @@ export class ChildSupervisor implements EngineSupervisor {
     if (this.mayStart()) rmSync(this.home.enginePid, { force: true });
     this.log.info({ how }, 'engine ended');
     if (!this.wanted) return;
+    // An engine that is ended because its disk hangs is reported as that.
+    if (this.mayStart()) this.noteExit(child, startedAt);
     const delay = this.backOff.next(Date.now() - startedAt);
     this.log.warn({ delay_ms: delay, last_error: this.lastError }, 'engine exited, starting it again');
     this.retry = setTimeout(() => this.launchAgain(), delay);
+  }
+
+  private noteExit({ pid, signalCode, exitCode }: ChildProcess, startedAt: number): void {
+    const cause = signalCode ?? exitCode;
+    if (pid === undefined || cause === null) return;
+    this.exits = [...this.exits, { pid, startedAt, endedAt: Date.now(), cause }].slice(-MOST_EXITS);
   }
 
   private launchAgain(): void {

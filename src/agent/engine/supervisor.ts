@@ -1,4 +1,5 @@
 import type { ProcessIdentity } from '../../lib/process-identity.js';
+import type { UnplannedExit } from './exits.js';
 
 /** `backing-off`: the engine exited by itself and will be started again after a delay. */
 export type EngineProcess = 'running' | 'stopped' | 'backing-off';
@@ -13,6 +14,8 @@ export interface EngineSupervisor {
   readonly startedWith: string | null;
   /** Times the engine was started again since this agent started, on purpose or not. */
   readonly restarts: number;
+  /** The latest exits that the agent did not ask for, oldest first. */
+  readonly exits: readonly UnplannedExit[];
   /** The last error in the engine's log, or null. */
   readonly lastError: string | null;
   /** Starts the engine unless it runs. */

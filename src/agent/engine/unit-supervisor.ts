@@ -1,19 +1,23 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
 import type { MachineLayout } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
-import { lastErrorLine, rotateLog } from './log-file.js';
+import { type UnplannedExit, unplannedExits } from './exits.js';
+import { lastErrorLine, rotateLog, tailOf } from './log-file.js';
 import { askMachine } from './root-command.js';
 import type { EngineProcess, EngineSupervisor } from './supervisor.js';
 
 const LOG_CHECK_MS = 60_000;
+const EXITS_BYTES = 2_048;
 
 /** Runs the engine through the machine's systemd, under its own user. It keeps running while the agent restarts. */
 export class UnitSupervisor implements EngineSupervisor {
   readonly child = null;
   private readonly signatureFile: string;
   private readonly pidFile: string;
+  /** Lists the processes that the agent has stopped. Like the unit's list of exits, it lasts until the next boot. */
+  private readonly stopsFile: string;
   private readonly startsBefore: number;
   private readonly foundRunning: boolean;
 
@@ -25,6 +29,7 @@ export class UnitSupervisor implements EngineSupervisor {
   ) {
     this.signatureFile = join(home.root, 'config', 'started-with');
     this.pidFile = join(layout.run, 'engine.pid');
+    this.stopsFile = join(layout.run, 'agent', 'engine.stops');
     this.startsBefore = starts(layout);
     this.foundRunning = existsSync(this.pidFile);
     setInterval(() => rotateLog(home.engineLog), LOG_CHECK_MS).unref();
@@ -47,6 +52,13 @@ export class UnitSupervisor implements EngineSupervisor {
     return Math.max(0, starts(this.layout) - this.startsBefore - (this.foundRunning ? 0 : 1));
   }
 
+  get exits(): readonly UnplannedExit[] {
+    const planned = tailOf(this.stopsFile).split('\n').map(Number);
+    const tail = tailOf(join(this.layout.run, 'engine.exits'), EXITS_BYTES);
+    const completeLines = tail.length < EXITS_BYTES ? tail : tail.slice(tail.indexOf('\n'));
+    return unplannedExits(completeLines, planned);
+  }
+
   get lastError(): string | null {
     return lastErrorLine(this.home.engineLog);
   }
@@ -59,17 +71,17 @@ export class UnitSupervisor implements EngineSupervisor {
 
   async stop(): Promise<void> {
     removeDurably(this.signatureFile);
-    await askMachine(this.layout.verbs, 'stop');
+    await this.end('stop');
   }
 
   async restart(): Promise<void> {
     this.prepare();
-    await askMachine(this.layout.verbs, 'restart');
+    await this.end('restart');
   }
 
   async restartAtOnce(): Promise<void> {
     this.prepare();
-    await askMachine(this.layout.verbs, 'restart-at-once');
+    await this.end('restart-at-once');
   }
 
   async reload(): Promise<void> {
@@ -78,10 +90,18 @@ export class UnitSupervisor implements EngineSupervisor {
 
   async wipe(): Promise<void> {
     removeDurably(this.signatureFile);
-    await askMachine(this.layout.verbs, 'wipe');
+    await this.end('wipe');
   }
 
   async agentEnds(): Promise<void> {}
+
+  private async end(command: 'stop' | 'restart' | 'restart-at-once' | 'wipe'): Promise<void> {
+    // The file disappears when the engine exits, and a full /run must not keep it from being stopped.
+    try {
+      appendFileSync(this.stopsFile, readFileSync(this.pidFile));
+    } catch {}
+    await askMachine(this.layout.verbs, command);
+  }
 
   /** Writes down with which configuration and which variables the engine starts. */
   private prepare(): void {

@@ -1,5 +1,14 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { backgroundKind, endsOfSupport, hasSecondary, isSecondary, lifetimeLeft } from '../../protocol/index.js';
+import {
+  agentCheck,
+  backgroundKind,
+  endsOfSupport,
+  FRESH_PROBE_MS,
+  hasSecondary,
+  isSecondary,
+  lifetimeLeft,
+  type Observations,
+} from '../../protocol/index.js';
 import { status } from '../commands/status.js';
 import { leaderCounts } from '../leader-counts.js';
 import { isFitForTraffic, type Node } from '../node.js';
@@ -91,12 +100,35 @@ const auditRefusing = gauge(
 );
 const auditGaps = gauge('quorate_audit_gaps', 'Times that audit lines were deleted before they were shipped');
 
+const auditDropped = gauge('quorate_audit_dropped_lines', 'Lines that never reached the audit files of the server');
+const auditDevice = gauge(
+  'quorate_audit_device_failing',
+  "1 while an audit device fails and the node's own file works",
+);
+
+const labelled = (name: string, help: string, ...labelNames: string[]): Gauge =>
+  new Gauge({ name, help, labelNames, registers: [registry] });
+const pathUp = labelled(
+  'quorate_path_up',
+  '1 if the last new connection to this port of another node worked',
+  'peer',
+  'path',
+);
+const listenerUp = labelled('quorate_listener_up', "The same for the node's own ports", 'peer', 'path');
+const overdue = labelled(
+  'quorate_check_overdue',
+  '1 while this check of the agent has had no result for too long',
+  'check',
+);
+const exits = gauge('quorate_engine_exits', 'Exits of the engine in the last hour that its agent did not ask for');
+const HOUR_MS = 3_600_000;
+
 /** The node's metrics in the Prometheus text format, collected for each request. What is not known is left out. */
 export async function metrics(node: Node): Promise<string> {
   const { engine, ...rest } = await status(node);
   const { configuration } = node.memory.get();
   up.set(engine.health_code === null ? 0 : 1);
-  sealed.set(engine.sealed ? 1 : 0);
+  setKnown(sealed, engine.sealed === null ? null : Number(engine.sealed));
   active.set(engine.is_leader ? 1 : 0);
   release.reset();
   if (engine.release) release.set(engine.release, 1);
@@ -122,7 +154,7 @@ export async function metrics(node: Node): Promise<string> {
   supportEnd.reset();
   for (const { part, end } of system ? endsOfSupport(system) : []) supportEnd.set({ part }, Date.parse(end) / 1000);
   restarts.set(engine.restarts);
-  appliedIndex.set(engine.applied_index ?? 0);
+  setKnown(appliedIndex, engine.applied_index);
   certificateEnd.set(rest.certificate ? Date.parse(rest.certificate.not_after) / 1000 : 0);
   setKnown(namesCertificateLeft, rest.names_certificate && lifetimeLeft(rest.names_certificate, Date.now()));
   snapshotPeriod.set(configuration?.snapshots?.every ?? 0);
@@ -137,7 +169,19 @@ export async function metrics(node: Node): Promise<string> {
   auditGaps.set(rest.audit?.gaps ?? 0);
   auditRoom.set(rest.audit?.room_s ?? Number.NaN);
   auditRefusing.set(rest.audit?.refusing ? 1 : 0);
+  if (rest.observations) setObserved(rest.observations, rest.identity.machine_id);
   return await registry.metrics();
+}
+
+function setObserved(observed: Observations, own: string): void {
+  for (const metric of [pathUp, listenerUp]) metric.reset();
+  for (const { to, path, failure } of observed.paths.filter(({ age_ms }) => age_ms < FRESH_PROBE_MS))
+    (to === own ? listenerUp : pathUp).set({ peer: to, path }, Number(failure === null));
+  for (const check of agentCheck.options)
+    overdue.set({ check }, Number(observed.unknown.some((one) => one.check === check && one.overdue)));
+  exits.set(observed.exits.filter(({ ago_ms }) => ago_ms < HOUR_MS).length);
+  auditDropped.set(observed.dropped_audit.reduce((sum, { lines }) => sum + lines, 0));
+  auditDevice.set(Number(observed.audit_device_failure !== undefined));
 }
 
 function setKnown(metric: Gauge, value: number | null | undefined): void {

@@ -2,8 +2,10 @@ import { reasonOf, type SnapshotManifest } from '../../protocol/index.js';
 import type { SnapshotCopies, StoredCopy } from '../../snapshots/copies/snapshot-copies.js';
 import { SnapshotDir } from '../../snapshots/directory.js';
 import { freeSpace } from '../../snapshots/free-space.js';
+import { isInFuture } from '../../snapshots/order.js';
 import { isOrdinary } from '../../snapshots/retention.js';
 import type { Node } from '../node.js';
+import { observerOf } from '../watch/observer.js';
 import { spareBytes } from './replicas.js';
 import { jobOf, note } from './schedule.js';
 import { takeSnapshot } from './take.js';
@@ -34,6 +36,7 @@ export function keepTaking(node: Node, taking: Taking = { jobOf, take: takeSnaps
       note(node, { failure: { at: new Date().toISOString(), reason } });
       return RETRY_MS;
     });
+    observerOf(node).checked('snapshots');
     setTimeout(() => void poll(), wait).unref();
   };
   void poll();
@@ -44,7 +47,7 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
   const job = await taking.jobOf(node);
   if (job === null) {
     if (node.snapshots !== null || !('keptSnapshot' in node)) {
-      const kept = (await dir.list()).find(isOrdinary);
+      const kept = (await dir.list()).filter(isPast).find(isOrdinary);
       node.keptSnapshot = kept && { cluster_id: kept.cluster_id, taken: kept.taken, size: kept.size };
     }
     node.snapshots = null;
@@ -52,13 +55,15 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
   }
   node.keptSnapshot = undefined;
   const { configuration, schedule, cluster, copies } = job;
-  const all = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
+  const listed = (await dir.list()).filter((one) => one.cluster_id === cluster && isOrdinary(one));
+  const all = listed.filter(isPast);
+  const future = listed.filter((one) => !isPast(one)).map(({ id }) => id);
   // The newest snapshot may be one that another leader has taken and copied, and not be on this disk.
   const newest = [all[0]?.taken, node.snapshots?.newest]
-    .filter((taken) => typeof taken === 'string')
+    .filter((taken) => typeof taken === 'string' && isPast({ taken }))
     .sort()
     .at(-1);
-  note(node, { newest: newest ?? null, size: all[0]?.size ?? null });
+  note(node, { newest: newest ?? null, size: all[0]?.size ?? null, future: future.length > 0 ? future : undefined });
   try {
     if (await isWanted(all)) {
       const removed = await freeSpace(dir, schedule.keep, Date.now(), () => taking.lacksRoom(node, all[0]?.size ?? 0));
@@ -83,11 +88,14 @@ async function takeWhenDue(node: Node, dir: SnapshotDir, taking: Taking): Promis
     const newest = own.find(({ kind }) => kind === 'scheduled');
     if (!isDue(newest ? Date.parse(newest.taken) : null, schedule.every, Date.now())) return false;
     const stored = copies === null ? [] : await promptly(copies);
-    const copy = stored.find(({ kind }) => kind === 'scheduled');
+    const copy = stored.filter(isPast).find(({ kind }) => kind === 'scheduled');
     if (copy && copy.taken > (newest?.taken ?? '')) note(node, { newest: copy.taken });
     return isDue(copy ? Date.parse(copy.taken) : null, schedule.every, Date.now());
   }
 }
+
+/** A snapshot that is dated in the future would stop the schedule until that date. */
+const isPast = ({ taken }: Pick<SnapshotManifest, 'taken'>) => !isInFuture(taken, Date.now());
 
 /** Whether the disk has too little room for another snapshot of this size beside what the engine needs. */
 async function lacksRoom({ home }: Node, size: number): Promise<boolean> {

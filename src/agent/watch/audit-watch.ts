@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import type { Leader } from '../../engine/client/leader.js';
 import { auditFile, obstacleAt } from '../audit/obstacle.js';
+import { presentable } from '../background/logged-failures.js';
 import { restart } from '../commands/lifecycle.js';
-import { tailOf } from '../engine/log-file.js';
+import { logEntries, tailOf } from '../engine/log-file.js';
 import { type Node, slownessAt } from '../node.js';
 import { noteFault } from './faults.js';
+import { observerOf } from './observer.js';
 import type { Succession } from './succession.js';
 
 /** Needs no token, changes nothing, and adds about 1 KB to the audit log. */
@@ -26,9 +28,11 @@ const HANDOVER_MS = { file: 60_000, device: 15 * 60_000 };
 
 const ERROR_BYTES = 64 * 1024;
 const AUDIT_ERROR = /\[ERROR\].*\baudit\b/;
+const DEVICE_ERROR = /^\S+ \[ERROR\] +audit: /;
 const DEVICE_FAILS = "an audit device fails or blocks, and the engine's log names it";
 
-type Probed = 'recorded' | 'unrecorded' | 'unanswered';
+/** `refused`, for example by a rate limit, says nothing about the audit log. */
+type Probed = 'recorded' | 'refused' | 'unrecorded' | 'unanswered';
 
 /**
  * Watches whether a request is answered and recorded. Health checks are not audited, so a leader that cannot write its
@@ -40,6 +44,7 @@ export class AuditWatch {
   #reopenedAt = Number.NEGATIVE_INFINITY;
   #inode: number | undefined;
   #failing: { readonly since: number; readonly logBytes: number; probes: number } | null = null;
+  #hadDeviceError = false;
   #deviceFailedAt = Number.NEGATIVE_INFINITY;
   #handedOverAt = Number.NEGATIVE_INFINITY;
 
@@ -58,6 +63,11 @@ export class AuditWatch {
 
   /** The engine does not answer. What is known of its log still holds. */
   rest(): void {
+    this.#noteOtherDevices(undefined);
+    this.#endFailure();
+  }
+
+  #endFailure(): void {
     this.#failing = null;
     noteFault(this.node, 'unrecorded', null);
   }
@@ -69,19 +79,23 @@ export class AuditWatch {
     this.rest();
     const suspected = now - this.#deviceFailedAt < SUSPECT_MS ? DEVICE_FAILS : null;
     noteFault(this.node, 'audit', obstacleAt(this.#path) ?? suspected);
+    observerOf(this.node).checked('audit');
   }
 
   async #checkAsLeader(own: Leader, now: number): Promise<void> {
     const { node } = this;
     const isSuspect = this.#failing !== null || node.faults.has('audit') || auditFile(this.#path)?.ino !== this.#inode;
-    if (!isSuspect && now - this.#probedAt < PROBE_MS) return;
+    // The clock may have been set back.
+    if (!isSuspect && Math.abs(now - this.#probedAt) < PROBE_MS) return;
     this.#probedAt = now;
     const logBytes = this.#logBytes();
     const probed = await this.#probe();
-    if (probed === 'recorded') {
+    this.#noteOtherDevices(probed === 'recorded' ? this.#loggedError(logBytes, DEVICE_ERROR) : undefined);
+    if (probed !== 'refused') observerOf(node).checked('audit');
+    if (probed === 'recorded' || probed === 'refused') {
       this.#deviceFailedAt = Number.NEGATIVE_INFINITY;
       noteFault(node, 'audit', null);
-      return this.rest();
+      return this.#endFailure();
     }
     this.#failing ??= { since: now, logBytes, probes: 0 };
     const failing = this.#failing;
@@ -93,7 +107,7 @@ export class AuditWatch {
     }
     if (failing.probes < FAILED_PROBES || node.faults.has('disk')) return;
     const obstacle = obstacleAt(this.#path);
-    const cause = obstacle ?? (probed === 'unanswered' && this.#hasLoggedError(failing.logBytes) ? DEVICE_FAILS : null);
+    const cause = obstacle ?? (probed === 'unanswered' && this.#loggedError(failing.logBytes) ? DEVICE_FAILS : null);
     const isUnexplained = cause === null && now - failing.since >= UNEXPLAINED_MS;
     noteFault(node, 'audit', cause, failing.since);
     noteFault(node, 'unrecorded', isUnexplained ? this.#describe(probed) : null, failing.since);
@@ -102,7 +116,13 @@ export class AuditWatch {
     await this.#handOver(own, now, HANDOVER_MS[obstacle === null ? 'device' : 'file']);
   }
 
-  /** An answer such as 429 from a rate limit says nothing about the audit log, and counts as recorded. */
+  /** An engine answers a request that any one device has recorded, and only logs that the others failed. */
+  #noteOtherDevices(error: string | undefined): void {
+    const isRepeated = error !== undefined && this.#hadDeviceError;
+    observerOf(this.node).auditDeviceFailure = isRepeated ? presentable(error) : undefined;
+    this.#hadDeviceError = error !== undefined;
+  }
+
   async #probe(): Promise<Probed> {
     const before = auditFile(this.#path);
     const answer = await this.node.engine
@@ -113,7 +133,8 @@ export class AuditWatch {
     this.#inode = after?.ino;
     if (answer === null || answer.status === 500) return 'unanswered';
     const hasGrown = after !== undefined && (after.ino !== before?.ino || after.size !== before.size);
-    return hasGrown || answer.status !== 200 ? 'recorded' : 'unrecorded';
+    if (hasGrown) return 'recorded';
+    return answer.status === 200 ? 'unrecorded' : 'refused';
   }
 
   #describe(probed: Probed): string {
@@ -126,9 +147,10 @@ export class AuditWatch {
     return statSync(this.node.home.engineLog, { throwIfNoEntry: false })?.size ?? 0;
   }
 
-  #hasLoggedError(sinceBytes: number): boolean {
+  #loggedError(sinceBytes: number, pattern = AUDIT_ERROR): string | undefined {
     const added = Math.min(this.#logBytes() - sinceBytes, ERROR_BYTES);
-    return added > 0 && AUDIT_ERROR.test(tailOf(this.node.home.engineLog, added));
+    const entries = added > 0 ? logEntries(tailOf(this.node.home.engineLog, added).split('\n')) : [];
+    return entries.find((entry) => pattern.test(entry))?.replace(/^.*?\[ERROR\] +/, '');
   }
 
   /** Restarts the engine, because `sys/step-down` is audited and would fail. */

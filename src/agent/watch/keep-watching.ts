@@ -6,6 +6,7 @@ import { AuditWatch } from './audit-watch.js';
 import { DataWatch } from './data-watch.js';
 import { LogWatch } from './log-watch.js';
 import { OtherMembers } from './members.js';
+import { observerOf } from './observer.js';
 import { PortWatch } from './port-watch.js';
 import { Succession } from './succession.js';
 
@@ -14,12 +15,17 @@ const POLL_MS = 2_000;
 /** Looks every two seconds whether this node really takes part in its cluster, for as long as the agent runs. */
 export function keepWatching(node: Node, disk: LeaderGuard): void {
   const watch = new MemberWatch(node, disk);
-  const poll = (): void =>
-    void watch
-      .poll()
-      .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the node could not be watched'))
-      .finally(() => setTimeout(poll, POLL_MS).unref());
-  poll();
+  const { paths, incidents } = observerOf(node);
+  const failed = (error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the node could not be watched');
+  for (const each of [watch, incidents]) {
+    const poll = (): void =>
+      void each
+        .poll()
+        .catch(failed)
+        .finally(() => setTimeout(poll, POLL_MS).unref());
+    poll();
+  }
+  setInterval(() => void paths.poll().catch(failed), POLL_MS).unref();
 }
 
 /** Guards the disk of a leader. */
@@ -60,6 +66,7 @@ export class MemberWatch {
       if (this.node.supervisor.process === 'stopped') this.disk.rest();
       return;
     }
+    observerOf(this.node).incidents.noteRole(own.is_self);
     if (own.is_self) {
       await this.#succession.keepUpToDate(now);
       this.disk.guard(own.raft_applied_index ?? 0, this.#succession.voters);
@@ -68,6 +75,7 @@ export class MemberWatch {
     if (this.node.memory.get().admitted) await this.#log.poll(own, now);
     else this.#log.forget();
     await this.#port.poll(own, now);
+    observerOf(this.node).checked('replication');
     // The first node gets its audit device before it is admitted, and a node that leaves is not admitted any more.
     if (this.node.memory.get().admitted) await this.#audit.poll(own, now);
     else this.#audit.forget();

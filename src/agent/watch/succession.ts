@@ -33,7 +33,7 @@ export class Succession {
 
   /** Reads who votes, unless that was done a moment ago. Does nothing where a deploy has not allowed it yet. */
   async keepUpToDate(now: number): Promise<void> {
-    if (now - this.#readAt >= READ_MS) await this.#read(now);
+    if (Math.abs(now - this.#readAt) >= READ_MS) await this.#read(now);
   }
 
   /** @returns whether the engine answered */

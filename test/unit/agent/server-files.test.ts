@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { AuditFileWriter } from '../../../src/agent/audit/server-files.js';
+import { AuditFileWriter, droppedFrom } from '../../../src/agent/audit/server-files.js';
 import { verifiedPair } from '../../../src/agent/certificate/server-pair.js';
 import { certificatesIn } from '../../../src/protocol/index.js';
 import { Authority } from '../../support/engine/authority.js';
@@ -83,5 +83,16 @@ describe.runIf(process.platform === 'linux')("a server's audit file", () => {
     rmSync(file);
     renameSync(`${file}.1`, file);
     expect(write('b\n')).toBe('old\na\nb\n');
+  });
+
+  test('has a record of the lines that were dropped, which a restart continues', async () => {
+    const { spool, file, write } = await files(4);
+    rmSync(file);
+    symlinkSync(spool, file);
+    expect(() => write('a\n')).toThrow('a link');
+    expect(droppedFrom(spool)).toBeUndefined();
+    expect(() => write('too much\n')).toThrow('a link');
+    expect(() => write('too much\n', 0, new AuditFileWriter(spool, file, 4))).toThrow('a link');
+    expect(droppedFrom(spool)?.lines).toBe(3);
   });
 });

@@ -64,6 +64,14 @@ describe('a supervisor', () => {
     expect(runs()).toBe(1);
   });
 
+  it('remembers the signal of an engine that was killed, and nothing of one that it has restarted', async () => {
+    const { supervisor, runs } = supervise(`[ $(wc -l < runs) != 1 ] || kill -KILL $$; ${FOREVER}`);
+    await supervisor.start();
+    await running(runs, 2);
+    await supervisor.restartAtOnce();
+    expect(supervisor.exits.map(({ cause }) => cause)).toEqual(['SIGKILL']);
+  });
+
   it('gives the engine its variables and nothing of the agent’s own', async () => {
     const { supervisor, location, runs } = supervise(`env > variables; ${FOREVER}`);
     await supervisor.start();

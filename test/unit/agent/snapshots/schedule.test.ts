@@ -193,3 +193,14 @@ test('a leader that fails during a snapshot leaves no broken file, and the next 
   expect(perMinute(await next.dir.list())).toEqual([1, 1]);
   for (const manifest of await next.dir.list()) await next.dir.verify(manifest);
 });
+
+test('the schedule continues after a snapshot was taken with a clock that was a year ahead', async () => {
+  const storage = new Storage();
+  vi.setSystemTime(BEGINNING + 365 * 24 * 60 * MINUTE);
+  const { node, dir } = member(storage);
+  await pass(MINUTE / 2, storage);
+  const future = await dir.find('latest');
+  vi.setSystemTime(BEGINNING);
+  await pass(1.5 * MINUTE, storage);
+  expect(node.snapshots).toMatchObject({ newest: expect.stringContaining('2030-01-01T09:01'), future: [future.id] });
+});
