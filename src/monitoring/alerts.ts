@@ -5,7 +5,8 @@ import {
   releasesWithGap,
   shippedReleaseData,
 } from '../schema/index.js';
-import { jobOf } from './scrape.js';
+import { observationAlerts } from './observation-alerts.js';
+import { selectors } from './scrape.js';
 
 /** An alert as people see it, and the condition that raises it. Texts may contain templates of Prometheus. */
 export interface Alert {
@@ -45,6 +46,7 @@ export function alerts(environment: string, releases: ReleaseData = shippedRelea
   return [
     ...quorumAlerts(environment),
     ...nodeAlerts(environment),
+    ...observationAlerts(environment),
     ...backgroundAlerts(environment),
     ...careAlerts(environment, releases),
   ];
@@ -321,12 +323,4 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       guide: 'releases.md',
     },
   ];
-}
-
-/** Selects the series of one environment, because several may be in the same Prometheus. */
-function selectors(environment: string) {
-  return {
-    of: (metric: string, more = '') => `${metric}{environment="${environment}"${more}}`,
-    up: `up{job="${jobOf(environment)}"}`,
-  };
 }

@@ -63,3 +63,11 @@ export function targetList(targets: readonly Target[]): string {
   const entries = targets.map(({ address, ...labels }) => ({ targets: [hostPortOf(address, 'probe')], labels }));
   return `${JSON.stringify(entries, null, 2)}\n`;
 }
+
+/** Selects the series of one environment, because several may be in the same Prometheus. */
+export function selectors(environment: string) {
+  return {
+    of: (metric: string, more = '') => `${metric}{environment="${environment}"${more}}`,
+    up: `up{job="${jobOf(environment)}"}`,
+  };
+}

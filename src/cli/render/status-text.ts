@@ -1,3 +1,4 @@
+import { UNCHECKED } from '../../cluster/index.js';
 import { wrap } from '../../lib/index.js';
 import type { Status } from '../../operations/status/status.js';
 import {
@@ -33,8 +34,9 @@ export function renderStatus(report: Status, paint: Paint = plain, now = Date.no
   ].join('\n');
 }
 
-/** Whether too few nodes answered to tell if the cluster is healthy. */
+/** Whether too few nodes or checks have a result to tell if the cluster is healthy. */
 export function isUndetermined(report: StatusReport): boolean {
+  if (report.problems.length > 0 && report.problems.every(({ code }) => code === UNCHECKED)) return true;
   const states: NodeState[] = isLeaderUnknown(report) ? ['unknown', 'standby'] : ['unknown'];
   return report.nodes.length > 0 && report.nodes.every(({ state }) => states.includes(state));
 }

@@ -11,6 +11,7 @@ import {
   type SnapshotState,
   type StatusReport,
 } from '../../schema/index.js';
+import { isInFuture } from '../../snapshots/index.js';
 import type { MachineView } from '../access.js';
 import {
   hasLeft,
@@ -222,7 +223,9 @@ function snapshotsOf(observation: Observation): SnapshotState | null {
     .flatMap(({ status }) => status?.kept_snapshot ?? [])
     .filter(
       ({ cluster_id, taken }) =>
-        cluster_id === observation.observed.cluster?.clusterId && taken > (state?.newest ?? ''),
+        cluster_id === observation.observed.cluster?.clusterId &&
+        taken > (state?.newest ?? '') &&
+        !isInFuture(taken, Date.now()),
     )
     .toSorted((a, b) => b.taken.localeCompare(a.taken));
   if (kept === undefined) return state;

@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
-import type { Observed } from '../../cluster/index.js';
+import { type Finding, type Observed, observedWith, unknown } from '../../cluster/index.js';
 import { foreignEngines, HostShell } from '../../drivers/index.js';
 import type { Environment } from '../../environment/index.js';
 import { MachineRegistry } from '../../platforms/index.js';
-import { ipOf, type Problem } from '../../schema/index.js';
+import { ipOf, type Problem, reasonOf } from '../../schema/index.js';
 
 const ANSWER_MS = 10_000;
 
@@ -11,22 +11,31 @@ const ANSWER_MS = 10_000;
 export async function returnedProcesses(
   { name, store, paths }: Environment,
   { opState, custody, nodes }: Observed,
-): Promise<Problem[]> {
+): Promise<Finding[]> {
   if (opState.inPlace === undefined || opState.joining !== null || custody.state !== 'confirmed') return [];
   const running = (await new MachineRegistry(store).all()).filter(({ id }) =>
     nodes.some((node) => node.id === id && node.report),
   );
   const found = opState.inPlace.servers.map(async ({ ip, unit: replaced }) => {
     const host = running.find(({ address }) => ipOf(address) === ip)?.host;
-    if (host === undefined) return [];
+    if (host === undefined) return [unknown(`the node on ${ip} does not answer`)];
     const way = { project: dirname(paths.root), signal: AbortSignal.timeout(ANSWER_MS) };
-    return (await HostShell.on(host, way, foreignEngines).catch(() => [])).map(
+    const engines = await HostShell.on(host, way, foreignEngines).catch(reasonOf);
+    if (typeof engines === 'string')
+      return [
+        unknown(
+          `${host.address} was not checked for an old engine: ${engines}`,
+          `Try again, or \`quorate doctor ${name}\`.`,
+        ),
+      ];
+    const problems = engines.map(
       ({ pid, unit }): Problem => ({
         code: 'QRT-OLD-PROCESS',
         message: `${unit ?? `an engine (process ${pid})`} runs on ${host.address}, although Quorate has taken that server over`,
         fix: `Do not unseal it: with its outdated data it could revoke leases. Switch off whatever started it, then ${unit === replaced ? `replace it with a stand-in: \`npx quorate adopt ${name} --in-place\`` : 'stop it'}.`,
       }),
     );
+    return observedWith(problems);
   });
   return (await Promise.all(found)).flat();
 }

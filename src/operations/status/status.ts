@@ -1,4 +1,7 @@
 import {
+  badProblems,
+  type Check,
+  deployedBy,
   hasOlderPolicies,
   nodeUrlProblems,
   type Observation,
@@ -21,12 +24,20 @@ import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from 
 import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
 import { endpointNotes } from './endpoint.js';
-import { withFindings } from './findings.js';
+import { asNote, withFindings } from './findings.js';
+import { futureDates } from './future-dates.js';
+import { networkFindings } from './network.js';
 import { returnedProcesses } from './old-process.js';
+import { readFirewalls } from './servers.js';
 import { systemAdvice } from './system-advice.js';
+
+/** The first `agent_revision` whose agents report observations. */
+const OBSERVING_REVISION = 6;
 
 /** What `quorate status --json` prints. */
 export interface Status extends StatusReport {
+  /** The state of each check. One that stays unknown becomes a problem. */
+  readonly checks?: readonly Check[];
   /** Worth knowing, without a bearing on `healthy`. */
   readonly notes?: readonly string[];
   /** Advice, without a bearing on `healthy`. Null without a cluster, or if it cannot be read: `doctor` reports why. */
@@ -40,16 +51,18 @@ export async function readStatus(
 ): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await hasOlderPolicies(environment.store);
-  const [observed, balancer, sealServer, drill, snapshots, last_refusal, authorities] = await Promise.all([
-    // Drift is a problem. Settings that only a newer Quorate wants are not.
-    observeWithSettings(environment, isOlder ? 'stack' : 'all', progress),
-    environment.platformClient().then((client) => client.balancer()),
-    sealServerOf(environment),
-    lastDrill(environment.store),
-    environment.snapshots.list(),
-    lastRefusal(environment),
-    environment.signer.authorities().catch(() => null),
-  ]);
+  const [observed, balancer, sealServer, drill, snapshots, last_refusal, authorities, firewalls, build] =
+    await Promise.all([
+      observeFully(environment, isOlder, progress),
+      environment.platformClient().then((client) => client.balancer()),
+      sealServerOf(environment),
+      lastDrill(environment.store),
+      environment.snapshots.list(),
+      lastRefusal(environment),
+      environment.signer.authorities().catch(() => null),
+      readFirewalls(environment),
+      deployedBy(environment.store),
+    ]);
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
   if (!observed) return undefined;
   const ofCluster = statusOf(observed.spec, observed.observation, balancer, sealServer);
@@ -59,13 +72,25 @@ export async function readStatus(
   const ofNodes = cause
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
     : ofCluster.problems;
-  const context = { environment: ofCluster.environment, observation: observed.observation, authorities, isOlder };
-  const returned = await returnedProcesses(environment, observed.observation.observed);
-  const { problems, notes } = withFindings(
-    [...ofNodes, ...returned, ...sealedNamespaces(observed.namespaces)],
-    context,
+  const { observation, unread, namespaces } = observed;
+  const [oldProcesses, network] = await Promise.all([
+    returnedProcesses(environment, observation.observed),
+    networkFindings(observation, firewalls),
+  ]);
+  const { problems, notes, checks } = withFindings(
+    [...ofNodes, ...badProblems(oldProcesses), ...sealedNamespaces(namespaces)],
+    {
+      environment: ofCluster.environment,
+      observation,
+      authorities,
+      unread,
+      network,
+      oldProcesses,
+      isOlder,
+      isUnobserved: isOlder || (build?.agent_revision ?? 0) < OBSERVING_REVISION,
+    },
   );
-  const report = { ...ofCluster, healthy: problems.length === 0, problems };
+  const report = { ...ofCluster, healthy: problems.length === 0, problems, checks };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
   const now = Date.now();
@@ -85,11 +110,19 @@ export async function readStatus(
       ...(isOlder ? [newerSettings(report.environment)] : []),
       ...notes,
       ...endpointNotes(observed.spec),
-      ...[...nodeUrlProblems(observed.spec, observed.urls), ...systemAdvice(report.environment, report.nodes, now)].map(
-        ({ code, message, fix }) => `${code}: ${message}. ${fix}`,
-      ),
+      ...nodeUrlProblems(observed.spec, observed.urls).map(asNote),
+      ...systemAdvice(report.environment, report.nodes, now).map(asNote),
+      ...futureDates({ ...report, restore_drill: restoreDrill }, snapshots, now).map(asNote),
     ],
   };
+}
+
+/** Asks a second time if the leader leaves a question open: it may just have been replaced. */
+async function observeFully(environment: Environment, isOlder: boolean, progress?: (line: string) => void) {
+  // Drift is a problem. Settings that only a newer Quorate wants are not.
+  const observe = () => observeWithSettings(environment, isOlder ? 'stack' : 'all', progress);
+  const observed = await observe();
+  return observed?.unread.length && !isOlder ? await observe() : observed;
 }
 
 function newerSettings(environment: string): string {

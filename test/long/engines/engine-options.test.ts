@@ -103,7 +103,10 @@ describe.each(['openbao@2.7.2', 'vault@1.21.4'])(
       expect(counting.old).toEqual([]);
       const devices = Object.keys(await (await access.admin(balancer)).audit.list());
       expect(devices.filter((name) => name.includes('collector'))).toHaveLength(1);
-      expect((await lab.status()).healthy).toBe(true);
+      // Nothing listens on the collector's socket.
+      await expect
+        .poll(async () => (await lab.status()).problems, { timeout: 60_000 })
+        .toMatchObject([{ code: 'QRT-AUDIT-DEVICE', message: expect.stringContaining('no-collector.sock') }]);
       expect((await cdktf(['diff'], SECOND)).text).toContain('No changes');
     });
   },

@@ -34,7 +34,7 @@ export type StackAccess = Readonly<Record<string, readonly string[]>>;
 
 const EVERYBODY = ['0.0.0.0/0'];
 /** No service has this port, so it gets what a firewall does by default. */
-const UNUSED_PORT = 61;
+export const UNUSED_PORT = 61;
 /** A longer list would not be readable in a stack. */
 const MOST_NETWORKS = 128;
 

@@ -105,14 +105,18 @@ export interface Outcome {
 /** The priority at which a node redirects the clients' port: see templates/machine/services/filter.hbs. */
 const REDIRECT_PRIORITY = -102;
 
+/** Whether the chain sees the port that the client has connected to. */
+export function isBeforeRedirect({ hook, priority }: BaseChain): boolean {
+  return hook === 'ingress' || (hook === 'prerouting' && priority < REDIRECT_PRIORITY);
+}
+
 /** @param redirected what a node makes of the packet. @default it is not redirected */
 export function outcomeOf(ruleset: readonly BaseChain[], sent: Packet, redirected?: Packet): Outcome {
   const [refusals, doubts]: [ByRule, ByRule] = [new Map(), new Map()];
   const opaque = new Set<string>();
   const admissions = new Map<BaseChain, ByRule>();
   for (const chain of ruleset) {
-    const isEarly = chain.hook === 'ingress' || (chain.hook === 'prerouting' && chain.priority < REDIRECT_PRIORITY);
-    const packet = isEarly ? sent : (redirected ?? sent);
+    const packet = isBeforeRedirect(chain) ? sent : (redirected ?? sent);
     // The first translation of a connection is its only one.
     if (chain.isNat && packet !== sent) continue;
     admissions.set(chain, admissionsOf(chain, packet, { refusals, doubts, opaque }));

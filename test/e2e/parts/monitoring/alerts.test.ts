@@ -72,6 +72,31 @@ const FAULTS: readonly Fault[] = [
     fire: ['QuorateAuditLogFailing'],
   },
   {
+    what: 'a port works only on its own node',
+    a: { 'quorate_path_up,peer="c",path="cluster"': always(0) },
+    c: { 'quorate_listener_up,peer="c",path="cluster"': always(1) },
+    minutes: 3,
+    fire: ['QuoratePathBlocked'],
+  },
+  {
+    what: "the clients' port leads nowhere, and a closed port or a firewall for other servers is no blocked path",
+    a: { 'quorate_path_up,peer="c",path="peers"': always(0), 'quorate_path_up,peer="b",path="clients"': always(0) },
+    b: { 'quorate_listener_up,peer="b",path="clients"': always(1) },
+    c: {
+      'quorate_listener_up,peer="c",path="peers"': always(0),
+      'quorate_listener_up,peer="c",path="clients"': always(0),
+    },
+    minutes: 3,
+    fire: ['QuorateClientPortFailing'],
+  },
+  {
+    what: 'an engine keeps exiting, audit lines are lost, and a check has no result',
+    a: { quorate_audit_device_failing: always(1), quorate_audit_dropped_lines: always(7) },
+    c: { quorate_engine_exits: always(3), 'quorate_check_overdue,check="audit"': always(1) },
+    minutes: 6,
+    fire: ['QuorateAuditDeviceFailing', 'QuorateAuditLinesDropped', 'QuorateCheckUnknown', 'QuorateEngineRestarting'],
+  },
+  {
     what: 'a machine is lost',
     c: { ...GONE, up: always(0) },
     minutes: 6,
