@@ -25,9 +25,8 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
     team = await Team.start('nspawn', [NEWEST_TESTED.openbao]);
     await team.onAll(`${INSTALL} nftables ufw > /dev/null`);
     await team.init();
-    await team.logIn(await team.deploy());
   }, timeout);
-  afterEach(() => team.onAll(`${NO_RULES}; ufw --force disable`));
+  afterEach(() => team.onAll(`${NO_RULES}; ufw --force reset`));
   afterAll(() => team?.stop());
 
   const status = (): Promise<Status> => team.lab.status();
@@ -59,7 +58,10 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
   };
   const removingRule = (advice: RegExp): ManualStep => ({ advice, follow: () => team.onAll(NO_RULES) });
 
-  test('every check becomes good after the deploy', allChecksGood);
+  test('are deployed, and every check becomes good', async () => {
+    await team.logIn(await team.deploy());
+    await allChecksGood();
+  });
 
   test('ufw is enabled with only the well-known ports open', () =>
     recoverFrom(team, {
