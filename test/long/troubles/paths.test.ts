@@ -29,7 +29,7 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
   afterEach(() => team.onAll(`${NO_RULES}; ufw --force reset`));
   afterAll(() => team?.stop());
 
-  const status = (): Promise<Status> => team.lab.status();
+  const status = async (): Promise<Status> => JSON.parse((await team.lab.quorate(['status', 'prod', '--json'])).stdout);
   const servers = () => `{ ${team.servers.map(({ address }) => address).join(', ')} }`;
   const addRule = (server: Server, hook: string, rule: string) =>
     team.run(server, `nft 'table inet own { chain own { type ${hook}; ${rule}; }; }'`);
@@ -139,7 +139,14 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
     }));
 
   test('planned moves of leadership are no alarm', async () => {
-    for (let move = 0; move < 4; move += 1) await team.succeeds(team.lab, 'node step-down');
+    const inSync = async () => {
+      const { servers } = await (await team.admin()).autopilot.state();
+      return Object.values(servers).filter(({ healthy }) => healthy).length;
+    };
+    for (let move = 0; move < 4; move += 1) {
+      await expect.poll(inSync, { timeout: 120_000 }).toBe(3);
+      await team.succeeds(team.lab, 'node step-down');
+    }
     await team.expectHealthy();
     expect(JSON.stringify(await status())).not.toContain('QRT-ELECTIONS');
   });
@@ -168,7 +175,7 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
           await serverOf('standby');
         }
       },
-      // The restart by the previous deploy is not counted.
+      // Restarts by a deploy are not counted.
       reported: saying('QRT-RESTARTS', / 3 times .*: killed by SIGKILL$/),
     });
     expect((await status()).notes).toContainEqual(expect.stringContaining('QRT-RESTARTS'));
