@@ -3,6 +3,10 @@ import { selectors } from './scrape.js';
 /** The alerts about what agents observe over time: paths, restarts, lost audit lines, and checks without a result. */
 export function observationAlerts(environment: string) {
   const { of } = selectors(environment);
+  const listener = of('quorate_listener_up');
+  const listens = `on (environment, peer, path) ${listener} == 1`;
+  // A firewall can also block a node's own probes.
+  const serves = `on (environment, peer) (${listener} and on (environment, node) ${of('quorate_ready')} == 1)`;
   return [
     {
       name: 'QuorateClientPortFailing',
@@ -17,7 +21,7 @@ export function observationAlerts(environment: string) {
       name: 'QuoratePathBlocked',
       severity: 'critical',
       // A firewall may rightly keep the other servers off the clients' port.
-      when: `${of('quorate_path_up', ',path!="clients"')} == 0 and on (environment, peer, path) ${of('quorate_listener_up')} == 1`,
+      when: `${of('quorate_path_up', ',path="peers"')} == 0 and ${listens} or ${of('quorate_path_up', ',path=~"api|cluster"')} == 0 and ${serves}`,
       during: '2m',
       summary: '{{ $labels.node }} cannot connect to {{ $labels.peer }} ({{ $labels.path }})',
       meaning: 'Open connections may still work, but the quorum can be lost at the next restart or election.',

@@ -55,6 +55,8 @@ export const droppedLines = z.object({ lines: z.number(), at: z.string() });
 
 export const observations = z.object({
   paths: z.array(probedPath),
+  /** Milliseconds for which the engine has been unsealed, and has answered its agent without interruption. */
+  unsealed_ms: z.number(),
   /** The checks without a fresh result. They are `overdue` if the engine has served for too long without one. */
   unknown: z.array(z.object({ check: agentCheck, for_ms: z.number(), overdue: z.boolean() })),
   /** Of the last day, oldest first. */

@@ -59,6 +59,7 @@ export class MemberWatch {
     // A standby that is asked for its leader before that one is ready forwards nothing for another second.
     if (this.node.holdsClients) return;
     const own = await this.#ownEngine();
+    observerOf(this.node).noteUnsealed(own !== null);
     if (own === null) {
       this.#log.forget();
       this.#port.forget();

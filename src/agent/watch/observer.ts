@@ -7,6 +7,8 @@ import { PathWatch } from './path-watch.js';
 const MINUTE_MS = 60_000;
 /** A result counts for this long. */
 const FRESH_MS = MINUTE_MS;
+/** After a longer pause, nobody knows what the engine did in between. */
+const GAP_MS = 20_000;
 /** For how long a serving node may go without a result. A large snapshot, or a survey of many mounts, takes its time. */
 const OVERDUE_MS: Readonly<Record<AgentCheck, number>> = {
   replication: 2 * MINUTE_MS,
@@ -21,6 +23,7 @@ export class Observer {
   readonly incidents: Incidents;
   auditDeviceFailure: string | undefined;
   readonly #checkedAt = new Map<AgentCheck, number>();
+  #unsealed: { readonly since: number; readonly last: number } | null = null;
   #droppedAudit: Observations['dropped_audit'] = [];
 
   constructor(
@@ -37,10 +40,18 @@ export class Observer {
     this.#checkedAt.set(check, this.clock());
   }
 
+  /** Notes whether the engine has answered as an unsealed one, on the connection that the agent keeps open. */
+  noteUnsealed(isUnsealed: boolean): void {
+    const now = this.clock();
+    const since = this.#unsealed && now - this.#unsealed.last < GAP_MS ? this.#unsealed.since : now;
+    this.#unsealed = isUnsealed ? { since, last: now } : null;
+  }
+
   report(): Observations {
     if (!this.node.faults.has('disk')) this.#droppedAudit = droppedAuditOf(this.node.identity);
     return {
       paths: this.paths.paths,
+      unsealed_ms: this.#unsealed ? Math.round(this.#unsealed.last - this.#unsealed.since) : 0,
       unknown: agentCheck.options.flatMap((check) => this.#ifUnknown(check)),
       ...this.incidents.report(Date.now()),
       audit_device_failure: this.auditDeviceFailure,

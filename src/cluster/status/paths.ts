@@ -6,13 +6,14 @@ import {
   type PathName,
   type ProbedPath,
   type Problem,
+  SERVING_CODES,
 } from '../../schema/index.js';
 import type { NodeObservation } from '../observe/nodes.js';
 import type { Observation } from '../observe/observe.js';
 import { list } from '../plan/context.js';
 import { bad, type Finding, GOOD, unknown } from './checks.js';
 
-/** A path is bad when its probes have failed for this long, while the port worked on its own node. */
+/** A path is bad when its probes have failed for this long, while the node at its end was working. */
 const CONFIRMED_MS = 12_000;
 
 /** The path from one node to a port of another, or of itself. */
@@ -26,8 +27,19 @@ function probeOf({ status }: NodeObservation, { machine }: NodeObservation, path
   return probes.find((one) => one.to === machine.id && one.path === path && one.age_ms < FRESH_PROBE_MS);
 }
 
-/** @param reference a probe that shows the target to be working */
-function stateOf(from: NodeObservation, probe: ProbedPath | undefined, reference: ProbedPath | undefined): PathState {
+type Reference = Pick<ProbedPath, 'failure' | 'for_ms' | 'age_ms'>;
+
+/** A firewall can also block a node's own probes. Its ports are still expected to work while its engine serves. */
+function referenceOf(node: NodeObservation, own: ProbedPath | undefined): Reference | undefined {
+  const { status } = node;
+  if (!own?.failure || own.path === 'clients' || !status?.observations) return own;
+  const hasPort = !status.faults.some(({ kind }) => kind === 'port' || kind === 'port-taken');
+  if (!hasPort || !SERVING_CODES.has(status.engine.health_code ?? 0)) return own;
+  return { failure: null, for_ms: status.observations.unsealed_ms, age_ms: 0 };
+}
+
+/** @param reference shows since when the target has been working */
+function stateOf(from: NodeObservation, probe: ProbedPath | undefined, reference: Reference | undefined): PathState {
   if (probe?.failure === null) return { from, state: 'good' };
   if (probe === undefined || reference?.failure !== null) return { from, state: 'unknown' };
   const overlap = Math.min(probe.for_ms, reference.for_ms) - Math.max(probe.age_ms, reference.age_ms);
@@ -43,7 +55,7 @@ export function pathsTo(nodes: readonly NodeObservation[], target: NodeObservati
     .map((from) => {
       const probe = probeOf(from, target, path);
       // While a deploy changes the clients' port, old and new nodes try different ones.
-      return stateOf(from, probe, probe?.port === own?.port ? own : undefined);
+      return stateOf(from, probe, probe?.port === own?.port ? referenceOf(target, own) : undefined);
     });
 }
 
@@ -62,7 +74,7 @@ export function connectedNodes({ nodes, observed: { opState } }: Observation): N
 export function peerFinding(nodes: readonly NodeObservation[], target: NodeObservation): Finding {
   // Not every cluster uses the port for keys and snapshots.
   const names: PathName[] = ['api', 'cluster'];
-  if (probeOf(target, target, 'peers')?.failure === null) names.push('peers');
+  if (probeOf(target, target, 'peers')?.worked) names.push('peers');
   const paths = names.flatMap((name) => pathsTo(nodes, target, name));
   const blocked = paths.filter((one) => one.state === 'bad');
   if (blocked.length > 0) return bad(blockedPath(target, blocked));
@@ -88,7 +100,7 @@ function blockedPath({ machine }: NodeObservation, blocked: readonly (PathState 
     : `A firewall is the usual cause: let the other nodes connect to TCP port ${ports} of ${ip}, on the machines and in the network between them.`;
   return {
     code: 'QRT-PATH-BLOCKED',
-    message: `${list(sources)} cannot reach ${machine.id} on port ${ports}, although it listens there: ${failures.map((one) => PATH_SYMPTOMS[one]).join('; ')}`,
+    message: `${list(sources)} cannot reach ${machine.id} on port ${ports}, although it is running: ${failures.map((one) => PATH_SYMPTOMS[one]).join('; ')}`,
     fix,
   };
 }

@@ -79,8 +79,11 @@ async function clientFinding({ nodes, node, port, access, accepts }: ClientPath)
   if (passing.length > 0) return access ? GOOD : unknown(`the firewall of ${ip} was not read`);
   const failing = paths.filter((one) => one.state === 'bad');
   const [unexplained] = failing.filter(({ from }) => !access?.prefersClientsTo(ipOf(from.machine.address)));
-  if (unexplained === undefined)
-    return access?.admitsClients ? GOOD : unknown(`no other server has reached ${where} lately`);
+  if (unexplained === undefined) {
+    const isLocal = node.status?.identity.services?.listener?.loopback;
+    const isIntended = isLocal || paths.every(({ from }) => access?.prefersClientsTo(ipOf(from.machine.address)));
+    return isIntended && access?.admitsClients ? GOOD : unknown(`no other server has reached ${where} lately`);
+  }
   const { failure, worked } = unexplained;
   const isSilent = failure === 'dropped';
   if (isSilent && !worked) return unknown(`a firewall in the network keeps the other servers off ${where}`);

@@ -97,7 +97,7 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
   test('the Raft port refuses new connections, while the open ones still work', async () => {
     const server = await serverOf('standby');
     await recoverFrom(team, {
-      cause: () => addRule(server, 'filter hook input priority 0', 'iif != lo ct state new tcp dport 8211 reject'),
+      cause: () => addRule(server, 'filter hook input priority 0', 'ct state new tcp dport 8211 reject'),
       reported: saying('QRT-HOST-FIREWALL', /from other servers .*dport 8211/),
       byHand: [asRoot],
     });

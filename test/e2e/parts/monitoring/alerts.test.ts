@@ -72,9 +72,9 @@ const FAULTS: readonly Fault[] = [
     fire: ['QuorateAuditLogFailing'],
   },
   {
-    what: 'a port works only on its own node',
+    what: 'the Raft port of a node that serves takes no new connections',
     a: { 'quorate_path_up,peer="c",path="cluster"': always(0) },
-    c: { 'quorate_listener_up,peer="c",path="cluster"': always(1) },
+    c: { 'quorate_listener_up,peer="c",path="cluster"': always(0) },
     minutes: 3,
     fire: ['QuoratePathBlocked'],
   },

@@ -48,7 +48,7 @@ function observe({ probe, observed, clients = PRIVATE_NETWORKS }: Scene): Observ
         return { ...working, ...probe?.(node.machine.id, working) };
       }),
     );
-    const quiet = { paths, unknown: [], exits: [], leadership_lost_ms_ago: [], dropped_audit: [] };
+    const quiet = { paths, unsealed_ms: 0, unknown: [], exits: [], leadership_lost_ms_ago: [], dropped_audit: [] };
     const access = { balancers: clients, operators: PRIVATE_NETWORKS };
     const identity = { environment: 'prod', address, access, services: { port: 8200, named: false } };
     const status = { ...node.status, identity, observations: { ...quiet, ...observed?.[node.machine.id] } };
@@ -101,6 +101,11 @@ describe('a path between nodes', () => {
     const { text } = await findingsOf({ probe: failing(['cluster']) });
     expect(text).toMatch(/^QRT-PATH-BLOCKED .* on port 8211.*firewall/);
     expect((await findingsOf({ probe: failing(['api'], { failure: 'stalled' }) })).text).toContain('MTU');
+  });
+
+  test('is also a problem if the node cannot reach its own port, while its engine serves', async () => {
+    const probe: Scene['probe'] = (_, { to, path }) => to === C && path === 'cluster' && { failure: 'dropped' };
+    expect((await findingsOf({ probe, observed: { [C]: { unsealed_ms: MINUTE } } })).text).toMatch(/^QRT-PATH-BLOCKED/);
   });
 
   test.each<[string, NonNullable<Scene['probe']>]>([
