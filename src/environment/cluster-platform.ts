@@ -1,7 +1,14 @@
 import type { AgentClient } from '../channel/index.js';
-import { type ClusterPlatform, type MachineView, OpStateStore, readSpec, saveLastCopies } from '../cluster/index.js';
+import {
+  type ClusterPlatform,
+  hasLeft,
+  type MachineView,
+  OpStateStore,
+  readSpec,
+  saveLastCopies,
+} from '../cluster/index.js';
 import { serialized, waitUntil } from '../lib/index.js';
-import { onCode, slownessOf } from '../schema/index.js';
+import { onCode, QuorateError, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
 import { sealTokenFor } from './seal-server.js';
 import { copiesOf } from './snapshot-copies.js';
@@ -43,12 +50,14 @@ const PATIENCE = { deadlineMs: 20_000, intervalMs: 500 };
 interface DrainOptions {
   readonly signal?: AbortSignal;
   readonly progress?: (line: string) => void;
+  /** How long to wait for a machine that does not answer, in milliseconds. @default 20000 */
+  readonly deadlineMs?: number;
 }
 
 /**
  * Saves what exists only on this machine before it is destroyed: stops its engine and ships the rest of its audit log,
- * and copies its snapshots to object storage or to the members (law 18). Does nothing for a machine that is not
- * running: what it had not shipped or replicated is lost with its disk.
+ * and copies its snapshots to object storage or to the members (law 18). Does nothing for a machine that has
+ * stopped, is gone, or was declared lost: what it had not shipped or replicated is lost with its disk.
  *
  * @throws QuorateError `QRT-AUDIT-UNSHIPPED`, `QRT-SNAPSHOT-STORAGE` or `QRT-SNAPSHOT-LAST-COPY`
  */
@@ -58,7 +67,9 @@ export async function drain(environment: Environment, machineId: string, options
   const [ships, copies] = [spec.audit !== null, spec.snapshots?.storage != null];
   const listed = (await (await environment.platformClient()).machines()).find(({ id }) => id === machineId);
   if (!(ships || copies || listed?.ownDisk)) return;
-  if (!(await isRunning(environment, machineId, listed?.claimed === true, options))) return;
+  const state = await stateOf(environment, machineId, listed, options);
+  if (state === 'unknown') throw await silentError(environment, machineId, copies || listed?.ownDisk === true);
+  if (state === 'nothing to save') return;
   const agent = await metAgent(environment, machineId);
   if (agent === null) return;
   if (ships) {
@@ -73,20 +84,39 @@ export async function drain(environment: Environment, machineId: string, options
   await serialized(`snapshots of ${name}`, () => saveLastCopies(access, spec, listed, { ...PATIENCE, ...options }));
 }
 
-/** @param isEnrolled only such a machine can have anything that is worth waiting for */
-async function isRunning(
+/**
+ * Silence does not show that a former member's disk is lost (law 9). Only the destroy of a whole cluster gives it up.
+ *
+ * @param listed undefined for a machine that was drained and released before
+ */
+async function stateOf(
   environment: Environment,
   id: string,
-  isEnrolled: boolean,
-  { signal }: DrainOptions,
-): Promise<boolean> {
+  listed: Pick<MachineView, 'claimed'> | undefined,
+  options: DrainOptions,
+): Promise<'running' | 'unknown' | 'nothing to save'> {
   const client = await environment.platformClient();
-  const isExpected = isEnrolled && !(await new OpStateStore(environment.store).read()).declaredLost.includes(id);
+  const opState = await new OpStateStore(environment.store).read();
+  const wasMember = hasLeft(opState, id) || opState.lastServers.some((server) => server.id === id);
+  const isExpected = listed !== undefined && (listed.claimed || wasMember) && !opState.declaredLost.includes(id);
   const probe = async () => {
     const state = await client.state(id);
-    return state === 'unknown' && isExpected ? undefined : state === 'running';
+    if (state === 'unknown' && isExpected) return undefined;
+    return state === 'running' ? state : 'nothing to save';
   };
-  return (await waitUntil(probe, { ...PATIENCE, signal })) === true;
+  const state = await waitUntil(probe, { ...PATIENCE, ...options });
+  return state ?? (wasMember && !opState.dissolved ? 'unknown' : 'nothing to save');
+}
+
+async function silentError(environment: Environment, id: string, hasSnapshots: boolean): Promise<QuorateError> {
+  const refusal = (await environment.platformClient()).refusal?.(id);
+  const what = hasSnapshots ? 'the last copy of a snapshot' : 'audit lines that are not shipped';
+  return new QuorateError(
+    hasSnapshots ? 'QRT-SNAPSHOT-LAST-COPY' : 'QRT-AUDIT-UNSHIPPED',
+    `${id} is kept, because it may have ${what}: ${refusal?.message ?? 'it does not answer, and is not known to have stopped'}`,
+    refusal?.fix ??
+      `Repeat the command when it answers. If it is dead, first give up its disk: \`quorate node remove ${environment.name} ${id} --lost\`.`,
+  );
 }
 
 /** Null when no deploy has recorded the machine's host key yet: nothing was sent to it, so its engine has never run. */

@@ -2,9 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { truncateSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { collectSnapshots, discardSnapshots, OpStateStore, saveLastCopies } from '../../../../src/cluster/index.js';
+import { collectSnapshots, discardSnapshots, OpStateStore, writeSpec } from '../../../../src/cluster/index.js';
+import { NO_NODE_RECORD } from '../../../../src/cluster/model/index.js';
 import { shareSnapshot } from '../../../../src/cluster/snapshots/share.js';
+import { drain, type Environment } from '../../../../src/environment/index.js';
 import { pruneSnapshotsJob } from '../../../../src/operations/snapshots/prune.js';
+import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { fleet, idsOn, put } from '../../../support/snapshots/fleet.js';
 import { ORIGIN } from '../../../support/snapshots/kept.js';
 
@@ -17,8 +20,18 @@ async function upgraded(old = {}) {
   const blue = [await made.add('a-00000000', old), await made.add('b-00000000', old)] as const;
   const green = [await made.add('a-11111111'), await made.add('b-11111111')] as const;
   await made.form(...green);
+  const { store, snapshots, platform } = made.access;
+  const left = { ...NO_NODE_RECORD, removeAskedAt: 1, absentSince: 2 };
+  const nodes = Object.fromEntries(blue.map(({ id }) => [id, left]));
+  await new OpStateStore(store).update((opState) => ({ ...opState, nodes }));
+  await writeSpec(store, spec(THREE, { snapshots: made.spec.snapshots, audit: null }));
+  const client = {
+    machines: async () => (await platform.machines()).map((machine) => ({ ...machine, role: 'member' })),
+    state: async (id: string) => made.nodes.get(id).state,
+  };
+  const environment = { name: 'prod', store, snapshots, agent: platform.agent, platformClient: async () => client };
   const destroy = async (machine: (typeof blue)[number]) => {
-    await saveLastCopies(made.access, made.spec, machine, { deadlineMs: 0 });
+    await drain(environment as unknown as Environment, machine.id, { deadlineMs: 0 });
     made.nodes.delete(machine.id);
   };
   const collect = async (approved: string[] = []) => {
@@ -133,22 +146,26 @@ test('law 18: no step destroys the last copy of a retained snapshot', async () =
     holders: fc.array(fc.subarray<0 | 1>([0, 1], { minLength: 1 }), { minLength: 1, maxLength: 4 }),
     capacity: fc.integer({ min: 0, max: 6 }),
     answers: fc.array(fc.oneof(fc.constant(999), fc.nat(6)), { minLength: 4, maxLength: 4 }),
+    unknown: fc.subarray([0, 1, 2, 3], { maxLength: 2 }),
     collects: fc.boolean(),
   });
-  const holds = fc.asyncProperty(history, async ({ old, holders, capacity, answers, collects }) => {
+  const holds = fc.asyncProperty(history, async ({ old, holders, capacity, answers, unknown, collects }) => {
     const { blue, green, nodes, collect, destroy, world } = await upgraded(old);
     const wanted = new Set<string>();
     for (const [age, indexes] of holders.entries())
       for (const at of indexes) wanted.add((await put(blue[at].disk, age)).id);
     const left = async () => new Set((await Promise.all([...nodes.values()].map(({ disk }) => idsOn(disk)))).flat());
     world.capacity = capacity;
-    for (const [index, one] of [...blue, ...green].entries()) one.answers = answers[index] ?? 0;
+    for (const [index, one] of [...blue, ...green].entries()) {
+      one.state = unknown.includes(index) ? 'unknown' : 'running';
+      one.answers = unknown.includes(index) ? 0 : (answers[index] ?? 0);
+    }
     if (collects) await collect().catch(() => undefined);
     for (const { status } of await Promise.allSettled(blue.map(destroy))) outcomes.add(status);
     expect(await left()).toEqual(wanted);
 
     world.capacity = 99;
-    for (const one of nodes.values()) one.answers = 999;
+    for (const one of nodes.values()) Object.assign(one, { state: 'running', answers: 999 });
     for (const one of blue.filter(({ id }) => nodes.has(id))) await destroy(one);
     expect(await left()).toEqual(wanted);
   });
