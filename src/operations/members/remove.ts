@@ -47,9 +47,12 @@ export function removeJob(node: string, lost: boolean): Preparation<RemovedMembe
       ? removal(node, 'the operator confirmed that it will not come back')
       : removal(node, 'a dead member still counts towards the quorum');
     const isOut = !planContext.members.has(node) && interrupted.some((step) => isStep(step, out.step));
-    const after = isOut ? afterRemoval(planContext, node) : assertMayBeRemoved(planContext, node, leader);
+    // The machine of a former member is not destroyed while it is silent (law 18).
+    const isSilent = planContext.observed.nodes.some(({ id, machine }) => id === node && machine === 'unknown');
+    const isFormer = lost && isSilent && !isOut && !planContext.members.has(node);
+    const after = isOut || isFormer ? afterRemoval(planContext, node) : assertMayBeRemoved(planContext, node, leader);
     return {
-      steps: lost ? [declareLost(node), out] : [out],
+      steps: [...(lost ? [declareLost(node)] : []), ...(isFormer ? [] : [out])],
       conclude: async () => ({ removed: node, ...after, tolerance: Math.max(0, after.tolerance) }),
     };
   };
