@@ -45,3 +45,4 @@ export { SecretsStore } from './secrets-store.js';
 export { SplitStore } from './split-store.js';
 export { isSecret, isStoreKey, OPEN_KEYS, SECRET_KEYS, SECRET_NAMES } from './store-keys.js';
 export { SharedState } from './terraform-state.js';
+export { acquireWorkLock, workLockHolder } from './work-lock.js';

@@ -61,13 +61,16 @@ export function looksAbandoned({ renewed, ttl_ms }: LeaseRecord, now: number, al
 
 const KEY = 'lock';
 
+/** What a lease needs of a store. */
+export type LeaseStore = Pick<EnvironmentStore, 'location' | 'get' | 'put' | 'delete'>;
+
 /** The lease record with the tag that the next version must be written against. */
 export interface StoredLease {
   readonly record: LeaseRecord;
   readonly etag: string;
 }
 
-export async function readLease(store: EnvironmentStore): Promise<StoredLease | undefined> {
+export async function readLease(store: LeaseStore): Promise<StoredLease | undefined> {
   const value = await store.get(KEY);
   return value && { record: decodeJson(leaseRecord, value.body, KEY), etag: value.etag };
 }
@@ -79,7 +82,7 @@ export async function readLease(store: EnvironmentStore): Promise<StoredLease | 
  * lost.
  */
 export async function replaceLease(
-  store: EnvironmentStore,
+  store: LeaseStore,
   previous: StoredLease | undefined,
   record: LeaseRecord,
 ): Promise<StoredLease | undefined> {
@@ -93,6 +96,11 @@ export async function replaceLease(
     if (error instanceof StoreConflict) return undefined;
     throw error;
   }
+}
+
+/** Deletes the lease if this holder still has it. The next holder's token starts at 1 again. */
+export async function deleteLease(store: LeaseStore, { nonce }: LockHolder): Promise<void> {
+  if ((await readLease(store))?.record.holder?.nonce === nonce) await store.delete(KEY);
 }
 
 /** Moves the lock to another store. It is free there, and its fencing tokens go on growing. */

@@ -3,9 +3,10 @@ import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { ownProcess, who } from './actor.js';
-import type { EnvironmentStore } from './environment-store.js';
 import {
+  deleteLease,
   type LeaseRecord,
+  type LeaseStore,
   LeaseWatch,
   type LockHolder,
   looksAbandoned,
@@ -80,7 +81,7 @@ export class OperationLock {
   private asked: number | null = null;
 
   private constructor(
-    private readonly store: EnvironmentStore,
+    private readonly store: LeaseStore,
     private lease: StoredLease,
     readonly holder: LockHolder,
     private readonly clock: () => number,
@@ -100,7 +101,7 @@ export class OperationLock {
    * @throws QuorateError `QRT-LOCKED` naming the holder, when it is held and stays so for `wait`;
    * `QRT-STORE-CONDITIONS` when the storage rejects valid conditions.
    */
-  static async acquire(store: EnvironmentStore, options: LockOptions): Promise<OperationLock> {
+  static async acquire(store: LeaseStore, options: LockOptions): Promise<OperationLock> {
     const { operation, ttl = 30_000, wait = 0, signal, clock = Date.now, progress } = options;
     const deadline = performance.now() + wait;
     const watch = new LeaseWatch();
@@ -154,8 +155,10 @@ export class OperationLock {
   /**
    * Releases the lock. Idempotent. If the lock was lost or the store is unreachable, nothing is thrown: the lease
    * expires by itself.
+   *
+   * @param keepsToken false deletes the record, for a lock whose fencing token nobody uses. @default true
    */
-  async release(): Promise<void> {
+  async release({ keepsToken = true } = {}): Promise<void> {
     clearTimeout(this.heartbeat);
     // The store may owe an answer for minutes.
     if (this.loss.signal.aborted) return;
@@ -163,6 +166,7 @@ export class OperationLock {
       if (this.released) return;
       this.released = true;
       if (this.loss.signal.aborted) return;
+      if (!keepsToken) return await deleteLease(this.store, this.holder).catch(() => undefined);
       const { record } = this.lease;
       await replaceLease(this.store, this.lease, { ...record, renewals: record.renewals + 1, holder: null }).catch(
         () => undefined,
@@ -256,7 +260,7 @@ export class OperationLock {
  * @param watch for callers who ask again and again: it soon shows that a holder on another host has died
  */
 export async function currentHolder(
-  store: EnvironmentStore,
+  store: LeaseStore,
   watch: LeaseWatch = new LeaseWatch(),
 ): Promise<LockHolder | undefined> {
   const lease = await readLease(store);

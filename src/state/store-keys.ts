@@ -21,6 +21,7 @@ const DOCUMENTS = [
   'cluster/rollover',
   'cluster/routine',
   'cluster/spec',
+  'cluster/work',
   'custody/peers/*',
   'custody/sealed/*/archive/*',
   'custody/sealed/*/entry',
