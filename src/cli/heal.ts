@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type Environment, environmentOf, findProjectDir } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
@@ -42,14 +41,14 @@ export function healCommand(io: CommandIO = processIO): Command {
     .description('repair the cluster; as a service, also do its routine work and report what needs a person')
     .option(
       '--patience <minutes>',
-      'how long a loss lasts before it is repaired, and a problem before it is reported',
+      'how long a loss lasts before it is repaired, and a problem other than an outage before it is reported',
       numberOf('minutes', 0, 1_440),
       5,
     )
     .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
     .option('--window <from-to>', 'time for reboots, and for replacements that can wait (UTC, 22:00-05:00)', windowOf)
     .option('--watch', 'repeat --routine until Ctrl-C', false)
-    .option('--interval <seconds>', 'pause between two checks', numberOf('seconds', 1, 3_600), 30)
+    .option('--interval <seconds>', 'time between two checks', numberOf('seconds', 1, 3_600), 30)
     .option('--routine', 'also do the routine work that is due, for a scheduled job', false)
     .addOption(ofRoutine('--reboot', 'within --window, reboot a server that needs it').default(false))
     .addOption(
@@ -61,7 +60,9 @@ export function healCommand(io: CommandIO = processIO): Command {
     .addOption(
       new Option('--webhook-format <format>', 'slack also fits Mattermost').choices(WEBHOOK_FORMATS).default('json'),
     )
-    .addOption(ofRoutine('--heartbeat-file <file>', 'file with a URL to request after every check'))
+    .addOption(
+      ofRoutine('--heartbeat-file <file>', 'file with a URL to request after every check that saw the cluster'),
+    )
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addHelpText('after', HELP)
     .action((name: string, options: Options, self: Command) => {
@@ -91,22 +92,12 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   if (reboot && !options.watch) await hostingOf(environment);
   if (options.install) return install(io, environment, options);
   const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window, reboot, drillMs: drillEvery * DAY_MS };
-  const codes = { ...EXIT, refused: REFUSED };
+  const codes = { ...EXIT, waiting: EXIT.done, suspended: EXIT.done, refused: REFUSED };
   if (!options.watch && !options.routine) return codes[await heal(io, environment, rules)];
-  // A line of the previous check is not repeated.
-  let [previous, current] = [new Set<string>(), new Set<string>()];
-  const note = (text: string) => {
-    if (!previous.has(text)) io.note(text);
-    current.add(text);
-  };
-  const routine = new Routine({ ...io, note, progress: io.note }, environment, rules, recipients);
+  const routine = new Routine(io, environment, rules, recipients);
   return await interruptible(async (signal) => {
-    if (!options.watch) return codes[await routine.pass(signal)];
-    while (!signal.aborted) {
-      await routine.pass(signal);
-      [previous, current] = [current, new Set()];
-      await delay(options.interval * 1_000, undefined, { signal }).catch(() => undefined);
-    }
+    if (!options.watch) return codes[await routine.runOnce(signal)];
+    await routine.watch(options.interval * 1_000, signal);
     return EXIT.done;
   });
 }

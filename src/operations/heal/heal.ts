@@ -1,11 +1,13 @@
 // One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
 
-import { type ClusterSpec, list, type Observation } from '../../cluster/index.js';
+import { type ClusterSpec, list, type Observation, statusOf } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../../environment/index.js';
 import { type CommandIO, interruptible } from '../../lib/index.js';
-import { deployCommand, QuorateError } from '../../schema/index.js';
+import { deployCommand, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { foresee, runOperation } from '../job/run.js';
 import { repairJob } from '../members/repair.js';
+import { busyWith, withServiceLock } from './busy.js';
+import { wasDeployedAfter } from './last-deploy.js';
 import {
   decideHealing,
   endedSince,
@@ -13,22 +15,37 @@ import {
   keepLosses,
   notStarted,
   readLosses,
+  withoutReplacement,
   writeLosses,
 } from './losses.js';
-import { addressesOf, busyWith, lastStack, type Replaced, replaceMachines } from './replace.js';
+import { addressesOf, lastStack, type Replaced, replaceMachines } from './replace.js';
+import { isServing, verifyRepair } from './verify.js';
 
-/** Replaces lost machines, or repairs members whose machines run. `refused` means that a person has to decide. */
-export async function heal(
-  io: Pick<CommandIO, 'cwd' | 'note'>,
-  environment: Environment,
-  rules: HealingRules,
-): Promise<Replaced> {
-  const { name, store } = environment;
+type IO = Pick<CommandIO, 'cwd' | 'note'>;
+type Observed = { readonly spec: ClusterSpec; readonly observation: Observation };
+
+/**
+ * How a pass ended. `done`: nothing is left to repair. `waiting`: a lost machine is replaced later. `suspended`: the
+ * environment is paused, or somebody else works on it. `refused`: a person has to decide.
+ */
+export type Healing = Replaced | 'waiting' | 'suspended';
+
+/** Replaces lost machines, or repairs members whose machines run. Its last note is the reason for the result. */
+export async function heal(io: IO, environment: Environment, rules: HealingRules): Promise<Healing> {
+  const suspend = (reason: string): Healing => {
+    io.note(`${environment.name}: ${reason}`);
+    return 'suspended';
+  };
   const busy = await busyWith(environment);
-  if (busy !== null) {
-    io.note(`${name}: ${busy}`);
-    return 'done';
-  }
+  if (busy !== null) return suspend(busy);
+  return await observeAndRepair(io, environment, rules).catch((error: unknown) => {
+    if (!hasCode(error, 'QRT-LOCKED')) throw error;
+    return suspend(reasonOf(error));
+  });
+}
+
+async function observeAndRepair(io: IO, environment: Environment, rules: HealingRules): Promise<Healing> {
+  const { name, store } = environment;
   const observed = await observeCluster(environment);
   if (!observed) throw notDeployed(environment);
   const sealed = sealedByHand(observed);
@@ -38,44 +55,49 @@ export async function heal(
     );
     return 'refused';
   }
-  const before = await readLosses(store);
+  const stored = await readLosses(store);
+  const isObsolete = stored.begun !== undefined && (await wasDeployedAfter(environment, stored.repeats));
+  const before = isObsolete ? withoutReplacement(stored) : stored;
   const { decision, losses } = decideHealing(observed, before, rules, Date.now());
-  if (JSON.stringify(losses) !== JSON.stringify(before)) {
+  if (JSON.stringify(losses) !== JSON.stringify(stored)) {
     await keepLosses(store, endedSince(before, losses), new Date().toISOString());
     await writeLosses(store, losses);
   }
-  if (decision.kind === 'nothing') return await repair(io, environment, observed.spec);
+  if (decision.kind === 'nothing') return await repair(io, environment, observed);
   if (decision.kind !== 'replace') {
     io.note(`${name}: ${decision.reason}`);
-    return decision.kind === 'refuse' ? 'refused' : 'done';
+    return decision.kind === 'refuse' ? 'refused' : 'waiting';
   }
-  const { slots } = decision;
-  io.note(`${name}: replacing ${slots.join(', ')}`);
-  await writeLosses(store, { ...losses, begun: [...slots] });
-  const last = await lastStack(io, environment);
   // A machine that has only stopped is started. One that did not start is replaced.
-  const asked = await addressesOf(last, notStarted(observed, before));
-  const ended = await replaceMachines(io, last, slots, asked);
-  if (ended === 'failed') return 'failed';
-  if (ended === 'refused') {
-    await writeLosses(store, losses);
-    return 'refused';
-  }
+  const unstarted = notStarted(observed, before);
+  return await withServiceLock(environment, () => replace(io, environment, { ...decision, unstarted, losses }));
+}
+
+interface Replacement {
+  readonly slots: readonly string[];
+  readonly unstarted: readonly string[];
+  readonly losses: Awaited<ReturnType<typeof readLosses>>;
+}
+
+async function replace(io: IO, environment: Environment, { slots, unstarted, losses }: Replacement): Promise<Healing> {
+  const { name, store } = environment;
+  io.note(`${name}: replacing ${slots.join(', ')}`);
+  const last = await lastStack(io, environment);
+  await writeLosses(store, { ...losses, begun: [...slots], repeats: last.when });
+  const ended = await replaceMachines(io, last, slots, await addressesOf(last, unstarted));
+  if (ended === 'refused') await writeLosses(store, losses);
+  if (ended !== 'done') return ended;
   const now = new Date().toISOString();
-  await keepLosses(store, losses.lost, now);
   const replaced = [...losses.replaced, ...slots.map(() => now)];
+  await writeLosses(store, { schema: 1, lost: losses.lost, replaced });
+  if (!(await verifyRepair(io, environment, { done: `replaced ${slots.join(', ')}`, slots }))) return 'failed';
+  await keepLosses(store, losses.lost, now);
   await writeLosses(store, { schema: 1, lost: {}, replaced });
   return 'done';
 }
 
 /** An engine with an auto-seal unseals itself when it starts. One that runs sealed may have been sealed in an emergency. */
-function sealedByHand({
-  spec,
-  observation,
-}: {
-  readonly spec: ClusterSpec;
-  readonly observation: Observation;
-}): readonly string[] {
+function sealedByHand({ spec, observation }: Observed): readonly string[] {
   if (spec.seal.type === 'shamir') return [];
   return observation.observed.nodes
     .filter(
@@ -84,37 +106,42 @@ function sealedByHand({
     .map(({ id }) => id);
 }
 
-/** Every machine runs: repairs the engines that take no part. */
-async function repair(
-  { note }: Pick<CommandIO, 'note'>,
-  environment: Environment,
-  spec: ClusterSpec,
-): Promise<Replaced> {
+/** No machine is lost: repairs the engines that take no part. Takes the locks only if there is something to do. */
+async function repair(io: IO, environment: Environment, observed: Observed): Promise<Healing> {
   const { name } = environment;
+  const { spec } = observed;
+  const silent = onlySilent(observed);
+  if (silent.length > 0) {
+    io.note(
+      `${name}: no answer from ${list(silent)}, so nothing is repaired. \`quorate status ${name}\` shows what to do.`,
+    );
+    return 'refused';
+  }
   try {
-    const repaired = await interruptible((signal) => repairMembers(environment, spec, { signal, progress: note }));
-    note(`${name}: ${repaired === null ? 'no machine is lost' : `healthy again: ${repaired}`}`);
+    const repaired = await interruptible(async (signal) => {
+      if ((await foresee(environment, spec, 'heal', repairJob, signal)).length === 0) return null;
+      const run = () => runOperation(environment, spec, 'heal', repairJob, { signal, progress: io.note });
+      return (await withServiceLock(environment, run)).repaired;
+    });
+    if (repaired !== null) return (await verifyRepair(io, environment, { done: repaired })) ? 'done' : 'failed';
+    io.note(`${name}: no machine is lost`);
     return 'done';
   } catch (error) {
-    if (!(error instanceof QuorateError)) throw error;
-    note(`${name}: ${error}`);
+    if (!(error instanceof QuorateError) || hasCode(error, 'QRT-LOCKED')) throw error;
+    io.note(`${name}: ${error}`);
     return 'refused';
   }
 }
 
 /**
- * Repairs members whose machines run and that take no part in the cluster. Takes the environment's lock only if there is
- * something to do.
- *
- * @returns what was repaired; null when nothing had to be
- * @throws QuorateError `QRT-HEAL-MORE` when a deploy would also do something else, and why a repair is held
+ * The members whose agents do not answer, if every other member serves. A repair would only wait for them, with the lock
+ * that an operator needs to remove them.
  */
-async function repairMembers(
-  environment: Environment,
-  spec: ClusterSpec,
-  run: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
-): Promise<string | null> {
-  const steps = await foresee(environment, spec, 'heal', repairJob, run.signal);
-  if (steps.length === 0) return null;
-  return (await runOperation(environment, spec, 'heal', repairJob, run)).repaired;
+function onlySilent({ spec, observation }: Observed): readonly string[] {
+  const members = Object.values(spec.members).map(({ machine_id }) => machine_id);
+  const silent = members.filter((id) => observation.observed.nodes.some((node) => node.id === id && !node.report));
+  const others = statusOf(spec, observation, null).nodes.filter(
+    ({ id }) => members.includes(id) && !silent.includes(id),
+  );
+  return others.every(isServing) ? silent : [];
 }

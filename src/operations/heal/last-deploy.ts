@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import type { Environment } from '../../environment/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError, REPAIR_ONLY } from '../../schema/index.js';
 
 const DOCUMENT = 'last-deploy';
 const LOCK_FILE = '.terraform.lock.hcl';
@@ -16,6 +16,8 @@ const kept = z.object({
   when: z.string(),
   /** Base64 of gzip: the files that Terraform ran with, by name. */
   files: z.string(),
+  /** Set if `heal` or `compact` has repeated a deploy. */
+  repeated: z.literal(true).optional(),
 });
 const files = z.record(z.string(), z.string());
 
@@ -42,6 +44,7 @@ export async function keepLastDeploy({ working }: Environment, dir: string): Pro
     return false;
   }
   const document: z.infer<typeof kept> = { schema: 1, when: new Date().toISOString(), files: packed };
+  if (process.env[REPAIR_ONLY] === '1') document.repeated = true;
   await working.write(DOCUMENT, document);
   return true;
 }
@@ -58,6 +61,12 @@ export async function readLastDeploy({ working, name }: Environment): Promise<La
   }
   const text = gunzipSync(Buffer.from(document.files, 'base64')).toString('utf8');
   return { when: document.when, files: files.parse(JSON.parse(text)) };
+}
+
+/** Whether an operator's deploy has ended after the one that ended at this time. Compares no clocks. */
+export async function wasDeployedAfter({ working }: Environment, when: string | undefined): Promise<boolean> {
+  const document = await working.read(DOCUMENT, kept);
+  return document === undefined || (document.when !== when && !document.repeated);
 }
 
 /** Writes the configuration into a directory for Terraform to run in. */

@@ -29,6 +29,8 @@ const memory = z.object({
   replaced: z.array(z.iso.datetime()),
   /** Slots whose machines began to be replaced, while that has not succeeded. */
   begun: z.array(z.string()).optional(),
+  /** When the deploy ended that this replacement repeats. */
+  repeats: z.string().optional(),
 });
 type Memory = z.infer<typeof memory>;
 
@@ -74,12 +76,14 @@ export function decideHealing(
   const at = new Date(now).toISOString();
   const present = Object.fromEntries(machines.map((id) => [id, before.lost[id] ?? at]));
   // Until a replacement has succeeded, the loss that it is for is not over.
-  const { begun = [] } = before;
+  const { begun = [], repeats } = before;
   const lost = begun.length === 0 ? present : { ...before.lost, ...present };
   const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
   const decide = (): HealingDecision => {
-    if (slots.length === 0) return begun.length === 0 ? { kind: 'nothing' } : { kind: 'replace', slots: begun };
-    const { opState } = observation.observed;
+    const { opState, cluster } = observation.observed;
+    // Without a leader no machine can join or leave.
+    if (slots.length === 0 && (begun.length === 0 || cluster === null)) return { kind: 'nothing' };
+    if (slots.length === 0) return { kind: 'replace', slots: begun };
     const [all, down] = [votingOf(Object.keys(spec.members), opState).length, votingOf(slots, opState).length];
     const spare = all - down - quorumOf(all);
     if (spare < 0) {
@@ -102,7 +106,12 @@ export function decideHealing(
     }
     return { kind: 'replace', slots: [...new Set([...slots, ...begun])].toSorted() };
   };
-  return { decision: decide(), losses: { schema: 1, lost, replaced, ...(begun.length > 0 && { begun }) } };
+  return { decision: decide(), losses: { schema: 1, lost, replaced, ...(begun.length > 0 && { begun, repeats }) } };
+}
+
+/** Forgets an unfinished replacement, which a deploy has made obsolete. */
+export function withoutReplacement({ lost, replaced }: Memory): Memory {
+  return { schema: 1, lost, replaced };
 }
 
 /** Ids of machines that are still off although an earlier replacement began with starting them. */

@@ -1,11 +1,9 @@
 import { join } from 'node:path';
-import { readPause } from '../../cluster/index.js';
 import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
-import { type Environment, findProjectDir, terraformLockHolder } from '../../environment/index.js';
+import { type Environment, findProjectDir } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { REPAIR_ONLY } from '../../schema/index.js';
-import { currentHolder } from '../../state/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
 import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
@@ -31,16 +29,7 @@ export async function lastStack({ cwd }: Pick<CommandIO, 'cwd'>, environment: En
   return { when: last.when, stack: { name, dir, configurationFile: join(dir, 'cdk.tf.json') } };
 }
 
-/** Why nobody may change the environment now; null when nothing speaks against it. */
-export async function busyWith({ store, paths }: Environment): Promise<string | null> {
-  const pause = await readPause(store);
-  if (pause !== null) return `paused by ${pause.by} since ${pause.since}`;
-  const holder = await currentHolder(store);
-  if (holder) return `${holder.operation} of ${holder.who} is in progress`;
-  return (await terraformLockHolder(paths)) === null ? null : 'Terraform is working on it';
-}
-
-/** How a replacement ended: `refused` when the plan would do anything else, and was not applied. */
+/** How an apply ended, which says nothing about health. `refused`: the plan would do anything else, and was not applied. */
 export type Replaced = 'done' | 'failed' | 'refused';
 
 /**
@@ -69,7 +58,7 @@ export async function replaceMachines(
       { [REPAIR_ONLY]: '1' },
     );
     for (const problem of applied.problems) note(problem);
-    note(`${stack.name}: ${applied.succeeded ? 'healthy again' : 'failed'} after ${applied.seconds.toFixed(0)} s`);
+    note(`${stack.name}: ${applied.succeeded ? 'applied' : 'failed'} after ${applied.seconds.toFixed(0)} s`);
     return applied.succeeded ? 'done' : 'failed';
   } finally {
     plan.dispose();

@@ -1,15 +1,34 @@
-// Decides when a person is told of a problem: once when it has lasted, and once when it ends.
+// Decides when a person is told of a problem: once when it has lasted, and once when it is seen to have ended.
 import * as z from 'zod';
 import { type Problem, problem } from '../../schema/index.js';
 
 /** A problem that one check found. */
-export interface Sighting extends Problem {
-  /** How long it has to last, in milliseconds: until then it may pass, or be repaired. */
-  readonly graceMs: number;
+export interface Finding extends Problem {
+  /**
+   * How long it has to last, in milliseconds: until then it may pass, or be repaired. Null while something else explains
+   * it: then it is not announced, and does not end.
+   */
+  readonly graceMs: number | null;
 }
 
-export const openProblem = problem.extend({ since: z.iso.datetime(), announced: z.boolean() });
-type OpenProblem = z.infer<typeof openProblem>;
+/** The result of one check. A check that was not made has none, so it neither begins nor ends a problem. */
+export type Check = {
+  readonly name: string;
+  /** When its observation began, in milliseconds since the epoch. */
+  readonly at: number;
+} & (
+  | { readonly verdict: 'good' }
+  /** `findings` are all its problems. */
+  | { readonly verdict: 'bad'; readonly findings: readonly Finding[] }
+  /** `findings` say why it could not tell. They become problems like any other. */
+  | { readonly verdict: 'unknown'; readonly findings: readonly Finding[] }
+);
+
+/** Checks whose findings are one incident. It keeps the code of its announcement while its symptoms change. */
+export const INCIDENTS: readonly string[] = ['outage', 'nodes'];
+
+export const openProblem = problem.extend({ check: z.string(), since: z.iso.datetime(), announced: z.boolean() });
+export type OpenProblem = z.infer<typeof openProblem>;
 
 export const problemEvent = problem.extend({
   event: z.enum(['problem', 'resolved']),
@@ -18,31 +37,66 @@ export const problemEvent = problem.extend({
 });
 export type ProblemEvent = z.infer<typeof problemEvent>;
 
-/**
- * Compares a check with the open problems. A problem is identified by its code, because messages contain ages and sizes.
- *
- * @param isComplete false if the check could not see everything: then no announced problem ends
- */
-export function track(
-  before: readonly OpenProblem[],
-  sightings: readonly Sighting[],
-  isComplete: boolean,
-  now: number,
-): { readonly open: OpenProblem[]; readonly events: ProblemEvent[] } {
+interface Tracked {
+  readonly open: OpenProblem[];
+  readonly events: ProblemEvent[];
+  /** When the next of these findings has lasted long enough, in milliseconds since the epoch; infinite if none waits. */
+  readonly dueAt: number;
+}
+
+/** A check that could observe: good without findings, else bad. */
+export function checkOf(name: string, at: number, findings: readonly Finding[]): Check {
+  return findings.length === 0 ? { name, at, verdict: 'good' } : { name, at, verdict: 'bad', findings };
+}
+
+export function findingsOf(check: Check): readonly Finding[] {
+  return check.verdict === 'good' ? [] : check.findings;
+}
+
+/** What identifies a problem. Its message does not, because that contains ages and sizes. */
+export function keyOf({ check, code }: Pick<OpenProblem, 'check' | 'code'>): string {
+  return INCIDENTS.includes(check) ? check : `${check} ${code}`;
+}
+
+/** Compares the results of checks with the open problems. */
+export function track(before: readonly OpenProblem[], checks: readonly Check[], now: number): Tracked {
   const time = new Date(now).toISOString();
-  const open: OpenProblem[] = [];
+  const open = new Map(before.map((one) => [keyOf(one), one]));
   const events: ProblemEvent[] = [];
-  for (const { code, fix, graceMs } of new Map(sightings.map((one) => [one.code, one])).values()) {
-    const message = sightings.flatMap((one) => (one.code === code ? one.message : [])).join('; ');
-    const { since = time, announced = false } = before.find((one) => one.code === code) ?? {};
-    const isDue = !announced && now - Date.parse(since) >= graceMs;
-    if (isDue) events.push({ event: 'problem', code, message, fix, since, time });
-    open.push({ code, message, fix, since, announced: announced || isDue });
+  const post = (event: ProblemEvent['event'], { code, message, fix, since }: OpenProblem) =>
+    events.push({ event, code, message, fix, since, time });
+  let dueAt = Number.POSITIVE_INFINITY;
+  for (const check of checks) {
+    const found = mergedFindings(check);
+    for (const [key, known] of open) {
+      if (known.check !== check.name || found.has(key) || check.verdict === 'unknown') continue;
+      open.delete(key);
+      if (known.announced) post('resolved', known);
+    }
+    for (const [key, { graceMs, ...finding }] of found) {
+      const known = open.get(key);
+      if (known?.announced) continue;
+      open.delete(key);
+      if (graceMs === null) continue;
+      // A time in the future, from a clock that was wrong, must not delay the announcement.
+      const since = Math.min(check.at, known ? Date.parse(known.since) : check.at);
+      const announced = now >= since + graceMs;
+      const next = { ...finding, check: check.name, since: new Date(since).toISOString(), announced };
+      open.set(key, next);
+      if (announced) post('problem', next);
+      else dueAt = Math.min(dueAt, since + graceMs);
+    }
   }
-  for (const { announced, ...gone } of before) {
-    if (!announced || open.some(({ code }) => code === gone.code)) continue;
-    if (isComplete) events.push({ event: 'resolved', ...gone, time });
-    else open.push({ ...gone, announced });
+  return { open: [...open.values()], events, dueAt };
+}
+
+/** One finding for each key: the first, with the messages of all. */
+function mergedFindings(check: Check): Map<string, Finding> {
+  const merged = new Map<string, Finding>();
+  for (const finding of findingsOf(check)) {
+    const key = keyOf({ check: check.name, code: finding.code });
+    const first = merged.get(key);
+    merged.set(key, first ? { ...first, message: `${first.message}; ${finding.message}` } : finding);
   }
-  return { open, events };
+  return merged;
 }

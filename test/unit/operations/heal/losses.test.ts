@@ -69,6 +69,14 @@ describe('a lost machine', () => {
     expect(decided(5, seen('gone'), RULES, begun)).toEqual({ kind: 'replace', slots: [slot, 'x'] });
   });
 
+  it('is not replaced any further while the cluster has no leader', () => {
+    const { spec: deployed, observation } = seen('unknown', 'unknown', 'unknown');
+    const dark = { ...observation, observed: { ...observation.observed, cluster: null } };
+    const begun = { ...NOTHING, begun: ['x'] };
+    const result = decideHealing({ spec: deployed, observation: dark }, begun, RULES, NOON);
+    expect(result).toEqual({ decision: { kind: 'nothing' }, losses: begun });
+  });
+
   it('waits for the window only while another loss could be borne', () => {
     const night = { ...RULES, window: { from: 22 * 60, to: 5 * 60 } };
     // One of three: the next loss ends the quorum.

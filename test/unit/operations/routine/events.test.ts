@@ -1,15 +1,24 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { track } from '../../../../src/operations/routine/events.js';
+import { type Check, checkOf, type OpenProblem, track } from '../../../../src/operations/routine/events.js';
 
-/** The events of checks that are one millisecond apart. A check is the codes that it sees; with `?` it is incomplete. */
-function eventsOf(checks: readonly string[], graceMs: number): string[] {
-  let open: ReturnType<typeof track>['open'] = [];
-  return checks.flatMap((check, now) => {
-    const sightings = [...check.replace('?', '')].map((code) => ({ code, message: `at ${now}`, fix: '', graceMs }));
-    const tracked = track(open, sightings, !check.includes('?'), now);
+/**
+ * The events of checks that are one millisecond apart. A check is the codes that it finds, in capitals if something
+ * else explains them. With `?` it is unknown.
+ */
+function eventsOf(checks: readonly string[], graceMs: number, name = 'status'): string[] {
+  let open: OpenProblem[] = [];
+  return checks.flatMap((codes, at) => {
+    const findings = [...codes].map((code) => ({
+      code: code.toLowerCase(),
+      message: `at ${at}`,
+      fix: '',
+      graceMs: /[A-Z]/.test(code) ? null : graceMs,
+    }));
+    const check: Check = codes === '?' ? { name, at, verdict: 'unknown', findings } : checkOf(name, at, findings);
+    const tracked = track(open, [check], at);
     open = tracked.open;
-    return tracked.events.map(({ event, code }) => `${now} ${event} ${code}`);
+    return tracked.events.map(({ event, code }) => `${at} ${event} ${code}`);
   });
 }
 
@@ -20,13 +29,28 @@ test.each([
     ['a', 'aa', 'a', 'a', '', ''],
     ['2 problem a', '4 resolved a'],
   ],
-  ['an incomplete check ends nothing', ['a', 'a', 'a', '?', 'a', '?', ''], ['2 problem a', '6 resolved a']],
+  ['an unknown check ends nothing', ['a', 'a', 'a', '?', 'a', '?', ''], ['2 problem a', '6 resolved a']],
+  ['an unknown check does not restart the grace period', ['a', '?', 'a'], ['2 problem a']],
+  ['a check that stays unknown is a problem', ['?', '?', '?', '?', ''], ['2 problem ?', '4 resolved ?']],
+  ['an explained problem does not begin', ['a', 'A', 'A', 'A', 'a', ''], []],
+  ['an explained problem does not end', ['a', 'a', 'a', 'A', ''], ['2 problem a', '4 resolved a']],
 ])('%s', (_, checks, expected) => {
   expect(eventsOf(checks, 2)).toEqual(expected);
 });
 
+test('an incident has one beginning and one end, whatever its symptoms', () => {
+  expect(eventsOf(['?', 'ab', 'bc', 'd', '?', 'e', ''], 2, 'outage')).toEqual(['2 problem b', '6 resolved b']);
+});
+
+test('a check that was not made ends nothing, and a stored time in the future delays nothing', () => {
+  const known = { code: 'a', message: '', fix: '', check: 'status', since: '2100-01-01T00:00:00.000Z' };
+  expect(track([{ ...known, announced: true }], [checkOf('nodes', 0, [])], 0).events).toEqual([]);
+  const check = checkOf('status', 0, [{ ...known, graceMs: 5 }]);
+  expect(track([{ ...known, announced: false }], [check], 0).dueAt).toBe(5);
+});
+
 test('beginnings and ends alternate, and a lasting problem is never missed', () => {
-  const check = fc.subarray(['a', 'b', '?']).map((parts) => parts.join(''));
+  const check = fc.constantFrom('', '?', 'a', 'b', 'ab', 'A', 'Ab');
   const property = fc.property(fc.array(check, { maxLength: 40 }), fc.nat(3), (checks, grace) => {
     const events = eventsOf([...checks, ...Array(grace + 1).fill('a'), ''], grace);
     expect(events.filter((event) => event.endsWith(' a')).join('')).toMatch(/^(\d+ problem a\d+ resolved a)+$/);

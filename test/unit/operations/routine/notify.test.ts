@@ -44,13 +44,13 @@ test('a chat message mentions nobody, and has no token', async () => {
 
 test('scheduled jobs report a problem once, also if the webhook fails at first', async () => {
   const { dir } = await deployedProject();
-  const webhook = await startWebhook(2);
+  const webhook = await startWebhook(1);
   writeFileSync(join(dir, 'url'), webhook.url);
   const job = () =>
     call(healCommand, dir, ['test', '--patience', '0', '--webhook-file', 'url', '--heartbeat-file', 'url']);
   const first = await job();
   expect(first).toMatchObject({ exitCode: 4, stderr: expect.stringMatching(/the webhook failed.*HTTP 500/) });
-  expect([first.stderr.includes(URL_SECRET), webhook.posts]).toEqual([false, []]);
+  expect([first.stderr.includes(URL_SECRET), webhook.posts, webhook.pings]).toEqual([false, [], 0]);
   await job();
   const sent = [...webhook.posts];
   expect(sent).toContainEqual(expect.objectContaining({ environment: 'test', event: 'problem' }));

@@ -1,0 +1,83 @@
+import * as z from 'zod';
+import { readSpec } from '../../cluster/index.js';
+import { shared } from '../../lib/index.js';
+import { problem, reasonOf } from '../../schema/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
+import { keyOf, type OpenProblem, openProblem, type ProblemEvent, problemEvent } from './events.js';
+
+const KEY = 'cluster/routine';
+
+/** A duty whose last attempt failed. `at` is in milliseconds since the epoch. */
+const failure = problem.extend({ count: z.number(), at: z.number() });
+
+const routineState = z.object({
+  schema: z.literal(1),
+  open: z.array(openProblem.partial({ check: true })),
+  unsent: z.array(problemEvent),
+  failed: z.array(failure),
+});
+
+/** Earlier releases did not record the check of a problem. The first pattern that matches its code gives it. */
+const CHECK_BY_CODE = [
+  [/^QRT-(RENEWAL|DRILL|REBOOT)-FAILED$/, 'duties'],
+  [/^QRT-(REBOOT-PENDING|PACKAGES-OLD|END-OF-SUPPORT|ENGINE-UNSAFE)$/, 'advice'],
+  [/^QRT-(PAUSED|CHECK-FAILED)$/, 'repairs'],
+] as const;
+
+/** The service's state. It is in the store for the next process, and in memory in case the store fails. */
+export class RoutineMemory {
+  open: OpenProblem[] = [];
+  unsent: ProblemEvent[] = [];
+  failed: z.infer<typeof failure>[] = [];
+  /** The state as the store has it; undefined until it was read. */
+  #saved: string | undefined;
+
+  constructor(
+    private readonly store: EnvironmentStore,
+    private readonly note: (line: string) => void,
+  ) {}
+
+  /** Reads the stored state, unless that has succeeded before. A failure is only noted. */
+  load(): Promise<void> {
+    return this.#alone('read', async () => {
+      if (this.#saved !== undefined) return;
+      const stored = await readDocument(this.store, KEY, routineState);
+      this.#saved = JSON.stringify(stored ?? null);
+      if (!stored) return;
+      const open = stored.open.map((one) => ({ ...one, check: one.check ?? checkFor(one.code) }));
+      // What was announced while the store could not be read is newer.
+      const [told, waiting] = [this.open.filter((one) => one.announced), this.open.filter((one) => !one.announced)];
+      this.open = lastOfEach([...waiting, ...open, ...told], keyOf);
+      this.unsent = [...stored.unsent, ...this.unsent];
+      this.failed = lastOfEach([...stored.failed, ...this.failed], ({ code }) => code);
+    });
+  }
+
+  /** A failure is only noted. */
+  save(): Promise<void> {
+    return this.#alone('saved', async () => {
+      const state = () => ({ schema: 1, open: this.open, unsent: this.unsent, failed: this.failed });
+      while (this.#saved !== undefined && JSON.stringify(state()) !== this.#saved) {
+        // A write would bring back the store of an environment that was destroyed.
+        if (!(await readSpec(this.store))) return;
+        const [text, body] = [JSON.stringify(state()), encodeJson(state())];
+        await this.store.put(KEY, body);
+        this.#saved = text;
+      }
+    });
+  }
+
+  /** Watcher and worker share one request, however long the store takes. */
+  #alone(what: 'read' | 'saved', work: () => Promise<void>): Promise<void> {
+    const noted = () => work().catch((error) => this.note(`the service's state was not ${what}: ${reasonOf(error)}`));
+    return shared(`${KEY} of ${this.store.location} is ${what}`, noted);
+  }
+}
+
+function checkFor(code: string): string {
+  return CHECK_BY_CODE.find(([pattern]) => pattern.test(code))?.[1] ?? 'status';
+}
+
+function lastOfEach<T>(items: readonly T[], key: (item: T) => string): T[] {
+  return [...new Map(items.map((one) => [key(one), one])).values()];
+}

@@ -1,0 +1,95 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { healCommand } from '../../../../src/cli/heal.js';
+import { writePause } from '../../../../src/cluster/index.js';
+import type { Environment } from '../../../../src/environment/index.js';
+import { Routine } from '../../../../src/operations/routine/routine.js';
+import { encodeJson, OperationLock } from '../../../../src/state/index.js';
+import { call } from '../../../support/cli/called.js';
+import { deployedProject } from '../../../support/cli/project.js';
+import { startWebhook } from '../../../support/webhook.js';
+
+const SOON = { timeout: 30_000 };
+
+/** An environment whose machines are gone, and a scheduled job for it. */
+async function outage() {
+  const { dir, environment } = await deployedProject();
+  const webhook = await startWebhook();
+  writeFileSync(join(dir, 'url'), webhook.url);
+  const job = (...options: string[]) => call(healCommand, dir, ['test', '--patience', '0.002', ...options]);
+  return { dir, environment, webhook, job };
+}
+
+test.each([
+  ['while nobody works', async () => undefined],
+  ['during a pause', ({ store }: Environment) => writePause(store, { by: 'alice', since: new Date().toISOString() })],
+  [
+    'while the lock is held',
+    async ({ store }: Environment) => {
+      const lock = await OperationLock.acquire(store, { operation: 'deploy-1' });
+      onTestFinished(() => lock.release());
+    },
+  ],
+])('a scheduled job posts an outage once, at its first run, %s', async (_, suspend) => {
+  const { environment, webhook, job } = await outage();
+  await suspend(environment);
+  expect((await job('--webhook-file', 'url')).exitCode).toBe(4);
+  expect(webhook.posts).toMatchObject([{ event: 'problem', code: 'QRT-NO-LEADER' }]);
+});
+
+test('the heartbeat stops during an incident that no webhook is told of', async () => {
+  const { webhook, job } = await outage();
+  await job('--heartbeat-file', 'url');
+  expect(webhook.pings).toBe(0);
+  await job('--heartbeat-file', 'url', '--webhook-file', 'url');
+  expect([webhook.posts.length, webhook.pings]).toEqual([1, 1]);
+});
+
+test('a service that cannot observe posts that, and sends no heartbeat', async () => {
+  const { environment, webhook, job } = await outage();
+  await environment.store.put('cluster/facts', Buffer.from('damaged'));
+  expect((await job('--heartbeat-file', 'url', '--webhook-file', 'url')).exitCode).toBe(1);
+  expect(webhook).toMatchObject({ posts: [{ event: 'problem', code: 'QRT-CHECK-FAILED' }], pings: 0 });
+});
+
+test('the state of an earlier release is read, and its problems do not end without evidence', async () => {
+  const { environment, webhook, job } = await outage();
+  const old = { code: 'QRT-NODE-DISK', message: 'full', fix: 'Free it.', since: '2026-01-01T00:00:00.000Z' };
+  const state = { schema: 1, open: [{ ...old, announced: true }], failed: [] };
+  const unsent = [{ ...old, event: 'problem', time: old.since }];
+  await environment.store.put('cluster/routine', encodeJson({ ...state, unsent }));
+  await job('--webhook-file', 'url');
+  expect(webhook.posts.map(({ event, code }) => `${event} ${code}`)).toEqual([
+    'problem QRT-NODE-DISK',
+    'problem QRT-NO-LEADER',
+  ]);
+});
+
+test('a repair that hangs does not hold up the posts', async () => {
+  const { dir, environment, webhook } = await outage();
+  const stop = new AbortController();
+  const { store } = environment;
+  const put = store.put.bind(store);
+  let isHanging = false;
+  store.put = async (key, ...rest) => {
+    isHanging ||= key === 'heal';
+    if (key === 'heal') await new Promise((resolve) => stop.signal.addEventListener('abort', resolve));
+    return await put(key, ...rest);
+  };
+  const rules = { patienceMs: 0, mostPerHour: 3, window: null, reboot: false, drillMs: 0 };
+  const recipients = { webhook: { url: webhook.url, format: 'json' }, heartbeat: webhook.url } as const;
+  const watching = new Routine({ cwd: dir, note: () => undefined }, environment, rules, recipients).watch(
+    50,
+    stop.signal,
+  );
+  try {
+    await expect.poll(() => isHanging, SOON).toBe(true);
+    const { pings } = webhook;
+    await expect.poll(() => webhook.pings, SOON).toBeGreaterThan(pings + 1);
+    expect(webhook.posts).toMatchObject([{ event: 'problem' }]);
+  } finally {
+    stop.abort();
+    await watching;
+  }
+});
