@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { findProjectDir, originalName } from '../environment/index.js';
+import { environmentOf, findProjectDir, originalName } from '../environment/index.js';
 import { type CommandIO, drawsLists, isCi, processIO, wrap } from '../lib/index.js';
+import { withDeployLock } from '../operations/heal/busy.js';
 import { ALLOW_OLDER, DEPLOYING, REBUILD_STATE } from '../platforms/index.js';
 import {
   githubContext,
@@ -105,6 +106,11 @@ export async function deployAsStep(io: CommandIO, name: string): Promise<boolean
 async function deploy(io: CommandIO, name: string, options: Options): Promise<number> {
   // The constructs read it during synthesis, in another process.
   if (options.local) process.env[LOCAL_COPY] = '1';
+  const open = () => environmentOf(io.cwd, plannedEnvironment(name, process.env));
+  return await withDeployLock(open, io.note, () => planAndApply(io, name, options));
+}
+
+async function planAndApply(io: CommandIO, name: string, options: Options): Promise<number> {
   const environment = plannedEnvironment(name, process.env);
   const approved = options.approved === undefined ? null : readApproved(options.approved, name);
   const asks = approved === null && !options.autoApprove;

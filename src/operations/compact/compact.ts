@@ -5,8 +5,9 @@ import { type Environment, notDeployed, observeCluster, withCluster } from '../.
 import { type CommandIO, waitUntil } from '../../lib/index.js';
 import { deployCommand, QuorateError, type StatusReport } from '../../schema/index.js';
 import { planIn } from '../../terraform/stack-plan.js';
+import { busyWith } from '../heal/busy.js';
 import { machineAddress } from '../heal/only-replaces.js';
-import { busyWith, type LastStack, lastStack, replaceMachines, unfit } from '../heal/replace.js';
+import { type LastStack, lastStack, replaceMachines, unfit } from '../heal/replace.js';
 import { readStatus } from '../status/status.js';
 import { type DataFile, freeBytes, gainOf, inOrder, isSmaller, isWorthIt, type Storage, wholeLog } from './gain.js';
 
