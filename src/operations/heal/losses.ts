@@ -74,11 +74,13 @@ export function decideHealing(
   const slots = lostSlots(spec, observation);
   const machines = slots.map((slot) => spec.members[slot]?.machine_id ?? slot);
   const at = new Date(now).toISOString();
-  const present = Object.fromEntries(machines.map((id) => [id, before.lost[id] ?? at]));
+  // A time in the future, from a clock that was wrong, must not delay a repair.
+  const past = (when = at) => (Date.parse(when) > now ? at : when);
+  const present = Object.fromEntries(machines.map((id) => [id, past(before.lost[id])]));
   // Until a replacement has succeeded, the loss that it is for is not over.
   const { begun = [], repeats } = before;
   const lost = begun.length === 0 ? present : { ...before.lost, ...present };
-  const replaced = before.replaced.filter((when) => now - Date.parse(when) < HOUR_MS);
+  const replaced = before.replaced.map(past).filter((when) => now - Date.parse(when) < HOUR_MS);
   const decide = (): HealingDecision => {
     const { opState, cluster } = observation.observed;
     // Without a leader no machine can join or leave.

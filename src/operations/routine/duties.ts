@@ -5,7 +5,7 @@ import { QuorateError } from '../../schema/index.js';
 import { namesCertificateDue, renewNamesCertificate } from '../certificates/names-certificate.js';
 import { renewCertificatesJob } from '../certificates/renew.js';
 import { restoreDrillJob } from '../drills/restore.js';
-import { lastDrill } from '../drills/restore-record.js';
+import { allDrills, lastDrill } from '../drills/restore-record.js';
 import { type HealingRules, isWithin } from '../heal/losses.js';
 import { readCluster, runOperation } from '../job/run.js';
 import { isResumable, readProgress } from '../reboot/progress.js';
@@ -95,13 +95,21 @@ async function expiringNode(environment: Environment): Promise<string | null> {
 
 async function restoreDrill(context: DutyContext, everyMs: number): ReturnType<Duty['due']> {
   const { environment, spec, progress } = context;
-  const last = await lastDrill(environment.store);
-  if (spec.snapshots === null || (last && Date.now() - Date.parse(last.when) < everyMs)) return null;
+  if (spec.snapshots === null || (await hasRecentDrill(environment, everyMs))) return null;
   return async () => {
     const job = restoreDrillJob(environment, { keepsCopy: false });
     const { snapshot } = await runOperation(environment, spec, 'drill-restore', job, context);
     progress(`${environment.name}: snapshot ${snapshot} was restored in the sandbox`);
   };
+}
+
+/** A drill that a wrong clock has dated in the future must not stop the drills until then. */
+async function hasRecentDrill({ store }: Environment, everyMs: number): Promise<boolean> {
+  const ageOf = ({ when }: { readonly when: string }) => Date.now() - Date.parse(when);
+  const newest = await lastDrill(store);
+  const isPast = (drill: { readonly when: string }) => ageOf(drill) > -Math.min(everyMs, HOUR_MS);
+  const last = newest === null || isPast(newest) ? newest : (await allDrills(store)).findLast(isPast);
+  return last != null && ageOf(last) < everyMs;
 }
 
 /** One server at a time, so that the window and the cluster are checked before each. */

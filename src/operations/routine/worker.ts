@@ -112,7 +112,8 @@ export class Worker {
     const { memory } = this;
     const last = memory.failed.find(({ code }) => code === duty.code);
     const others = () => memory.failed.filter(({ code }) => code !== duty.code);
-    const mayRun = duty.allows(Date.now(), isRepaired) && (!last || Date.now() >= last.at + duty.retryMs(last.count));
+    const mayRun =
+      duty.allows(Date.now(), isRepaired) && (!last || Math.abs(Date.now() - last.at) >= duty.retryMs(last.count));
     if (!mayRun && !last) return;
     const work = await duty.due(context);
     // While nodes are silent, to find nothing due does not show that a failure is over.

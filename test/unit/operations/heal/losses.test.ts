@@ -32,6 +32,11 @@ describe('a lost machine', () => {
     expect(decided(5, seen('gone'))).toMatchObject({ kind: 'replace' });
   });
 
+  it('does not wait for a time that a wrong clock has recorded', () => {
+    const { losses } = decideHealing(seen('gone'), NOTHING, RULES, NOON + 600 * MINUTE);
+    expect(decided(5, seen('gone'), RULES, losses)).toMatchObject({ kind: 'replace' });
+  });
+
   it('counts as not started when it is still off after a first attempt', () => {
     const what = seen('stopped', 'gone');
     const [first = '', second = '', third = ''] = Object.keys(what.spec.members);

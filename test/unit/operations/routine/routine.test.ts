@@ -4,6 +4,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { healCommand } from '../../../../src/cli/heal.js';
 import { writePause } from '../../../../src/cluster/index.js';
 import type { Environment } from '../../../../src/environment/index.js';
+import { keepDrill } from '../../../../src/operations/drills/restore-record.js';
+import { type DutyContext, dutiesOf } from '../../../../src/operations/routine/duties.js';
 import { Routine } from '../../../../src/operations/routine/routine.js';
 import { encodeJson, OperationLock } from '../../../../src/state/index.js';
 import { call } from '../../../support/cli/called.js';
@@ -92,4 +94,24 @@ test('a repair that hangs does not hold up the posts', async () => {
     stop.abort();
     await watching;
   }
+});
+
+test('a drill that is dated in the future does not stop the drills', async () => {
+  const { environment } = await deployedProject();
+  const DAY_MS = 86_400_000;
+  const rules = { patienceMs: 0, mostPerHour: 3, window: null, reboot: false, drillMs: 7 * DAY_MS };
+  const duty = dutiesOf(rules).find(({ code }) => code === 'QRT-DRILL-FAILED');
+  const isDueAfterDrill = async (daysAhead: number) => {
+    await keepDrill(environment.store, {
+      ...{ when: new Date(Date.now() + daysAhead * DAY_MS).toISOString(), snapshot: 's', cluster_id: 'c' },
+      ...{ index: 1, applied_index: 1, mounts: [], policies: 0, fence: { interfaces: [], refused: 0 } },
+      phases: { founded: 0, restored: 0, checked: 0, removed: 0 },
+    });
+    return (await duty?.due({ environment, spec: { snapshots: {} } } as DutyContext)) !== null;
+  };
+  expect([await isDueAfterDrill(400), await isDueAfterDrill(-8), await isDueAfterDrill(0)]).toEqual([
+    true,
+    true,
+    false,
+  ]);
 });
