@@ -92,7 +92,7 @@ const OPERATIONS = {
   drills: ['measure', 'secrets'],
   evidence: ['drills', 'heal'],
   failover: ['recover', 'restore'],
-  heal: ['members'],
+  heal: ['members', 'status'],
   reboot: ['drills', 'measure', 'members'],
   recover: ['keys'],
   routine: ['certificates', 'drills', 'heal', 'reboot', 'status'],
