@@ -69,7 +69,8 @@ test.runIf(HAS_RIG && HAS_ACME)(
       const [, standby] = await leaderLast(team);
       const lost = nodeOn(start, standby).id;
       await team.run(standby, lose(lost));
-      await expect.poll(() => count(/^prod: healthy again/), PATIENT).toBe(1);
+      await expect.poll(() => count(/^prod: applied after/), PATIENT).toBe(1);
+      await team.expectHealthy();
       await patchDay();
       await expect.poll(() => team.onAll(DAMAGE).then(events), PATIENT).toContain('problem QRT-DRILL-FAILED');
       for (let quarter = 2; quarter <= 4; quarter++) await patchDay();
@@ -90,7 +91,11 @@ test.runIf(HAS_RIG && HAS_ACME)(
     expect.soft(failures.filter(({ at }) => moves.every((move) => Math.abs(move - at) > 5_000))).toEqual([]);
     expect.soft([count(/^waiting for \S+ to boot/), count(/^step down /)]).toEqual([12, 4]);
     const expected = [...advice, 'QRT-DRILL-FAILED'].map((code) => `problem ${code}`);
-    expect.soft(events().sort()).toEqual([...expected.sort(), 'resolved QRT-DRILL-FAILED']);
+    // A certificate of six minutes can near its end during a repair. That is posted, and has to end with its renewal.
+    const isOfCertificate = (event: string) => event.endsWith('QRT-CERTIFICATE-EXPIRES');
+    expect.soft(events().filter(isOfCertificate).join('')).toMatch(/^(problem [A-Z-]+resolved [A-Z-]+)*$/);
+    const others = events().filter((event) => !isOfCertificate(event));
+    expect.soft(others.sort()).toEqual([...expected.sort(), 'resolved QRT-DRILL-FAILED']);
     expect(webhook.pings).toBeGreaterThan(12);
     expect([count(/the heartbeat failed/) > 0, lines.join().includes(URL_SECRET)]).toEqual([true, false]);
     expect((await service.ended).exitCode).toBe(0);
