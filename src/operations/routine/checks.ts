@@ -18,6 +18,8 @@ const OF_LOST_DATA = ['QRT-TOTAL-LOSS', 'QRT-QUORUM-LOST', 'QRT-PLACE-LOST'];
 /** One quick observation of the cluster, and of who works on it. */
 export interface ClusterState {
   readonly report: StatusReport;
+  /** One problem for each node to which clients cannot connect. */
+  readonly shutOut: readonly Problem[];
   /** Why the leader did not answer a request; null if it did, or if there is none. */
   readonly unanswered: string | null;
   /** Ids in the Raft configuration that have a vote. */
@@ -29,9 +31,11 @@ export interface ClusterState {
 }
 
 /** Whether the cluster serves. */
-export function outageCheck({ report, unanswered }: ClusterState, at: number, graceMs: number): Check {
+export function outageCheck({ report, shutOut, unanswered }: ClusterState, at: number, graceMs: number): Check {
   const { environment, leader, problems } = report;
   const ofEndpoint = problems.filter(({ code }) => OF_THE_ENDPOINT.includes(code));
+  if (shutOut.length >= report.nodes.filter((node) => node.voter && isServing(node)).length)
+    ofEndpoint.push(...shutOut);
   if (leader !== null && unanswered === null && ofEndpoint.length === 0) return checkOf('outage', at, []);
   const next = `\`quorate status ${environment}\` shows the next step.`;
   const causes = leader !== null && unanswered === null ? ofEndpoint : [...problems];

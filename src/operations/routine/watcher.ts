@@ -1,5 +1,5 @@
 // The half of the service that only observes. It takes no lock, and no pause, operation or repair holds it up.
-import { lostSlots, statusOf } from '../../cluster/index.js';
+import { badProblems, lostSlots, statusOf } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../../environment/index.js';
 import { promptly } from '../../lib/index.js';
 import type { StatusReport } from '../../schema/index.js';
@@ -7,6 +7,8 @@ import { currentHolder } from '../../state/index.js';
 import { operationOn } from '../heal/busy.js';
 import { readLosses } from '../heal/losses.js';
 import { readProgress } from '../reboot/progress.js';
+import { networkFindings } from '../status/network.js';
+import { readFirewalls } from '../status/servers.js';
 import { readStatus } from '../status/status.js';
 import {
   adviceCheck,
@@ -94,12 +96,13 @@ export class Watcher {
   async #observe(mayRepair: boolean): Promise<ClusterState> {
     const { environment } = this;
     // What cannot be read here explains no problem. The repairs report why.
-    const [observed, balancer, operation, rebooting, losses] = await Promise.all([
+    const [observed, balancer, operation, rebooting, losses, firewalls] = await Promise.all([
       observeCluster(environment),
       environment.platformClient().then((client) => client.balancer()),
       operationOn(environment).catch(() => null),
       rebootingNodes(environment).catch(() => []),
       readLosses(environment.store).catch(() => undefined),
+      readFirewalls(environment),
     ]);
     if (!observed) throw notDeployed(environment);
     const { spec, observation } = observed;
@@ -111,8 +114,11 @@ export class Watcher {
     const isOverdue = (since?: string) =>
       since !== undefined && Date.now() - Date.parse(since) > this.rules.patienceMs + REPLACEMENT_MS;
     const replaced = mayRepair && losses ? lost.filter((id) => !isOverdue(losses.lost[id])) : [];
+    const report = statusOf(spec, observation, balancer);
+    const { peers, clients } = await networkFindings(observation, firewalls);
     return {
-      report: statusOf(spec, observation, balancer),
+      report: { ...report, healthy: report.healthy && badProblems([...peers, ...clients]).length === 0 },
+      shutOut: badProblems(clients),
       unanswered: cluster?.loginFailure?.kind === 'failed' ? `the leader ${cluster.active} fails a login` : null,
       voters: (cluster?.membership?.servers ?? opState.lastServers).filter(({ voter }) => voter).map(({ id }) => id),
       isChanging: operation !== null,

@@ -14,6 +14,7 @@ const PATIENT = { timeout: 400_000, interval: 250 };
 const POSTED_WITHIN_MS = 90_000;
 /** Two checks at the default interval. */
 const QUIET_MS = 65_000;
+const INSTALL = 'apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq -y install --no-install-recommends';
 /** What is outdated depends on the day of the run. */
 const ADVICE = /PACKAGES-OLD|END-OF-SUPPORT|ENGINE-UNSAFE/;
 
@@ -68,6 +69,7 @@ describe.runIf(HAS_RIG)('the service of a team with a shared store', { timeout }
   afterAll(() => team?.stop());
 
   test('has the stack of init --hosts', async () => {
+    await team.onAll(`${INSTALL} nftables > /dev/null`);
     await team.init();
     await team.deploy();
     await team.share();
@@ -93,6 +95,18 @@ describe.runIf(HAS_RIG)('the service of a team with a shared store', { timeout }
     await delay(QUIET_MS);
     const [{ code, since } = {}] = service.posts();
     expect(service.posts()).toMatchObject(['problem', 'resolved'].map((event) => ({ event, code, since })));
+  });
+
+  test('posts within 90 s that firewalls have shut all clients out', async () => {
+    const service = await startService();
+    const rule = 'iif != lo meta l4proto tcp ct original proto-dst 8200 drop';
+    const table = `table inet own { chain own { type filter hook input priority 0; ${rule}; }; }`;
+    expect.soft(await service.delayOf(() => team.onAll(`nft '${table}'`))).toBeLessThan(POSTED_WITHIN_MS);
+    await team.onAll('nft delete table inet own');
+    await expect.poll(service.events, PATIENT).toContain('resolved');
+    expect(service.posts()).toMatchObject(
+      ['problem', 'resolved'].map((event) => ({ event, code: 'QRT-HOST-FIREWALL' })),
+    );
   });
 
   test('posts a server that dies during a pause, and takes no lock for it afterwards', async () => {

@@ -26,7 +26,7 @@ function cluster(away: readonly string[], problems: readonly string[], more: Par
     nodes,
     problems: problems.map((message) => ({ code: `QRT-${message.split(' ')[0]}`, message, fix: 'Fix it.' })),
   } as StatusReport;
-  return { report, unanswered: null, voters: VOTERS, isChanging: false, expectedAway: [], ...more };
+  return { report, shutOut: [], unanswered: null, voters: VOTERS, isChanging: false, expectedAway: [], ...more };
 }
 
 const HEALTHY = cluster([], []);
@@ -55,6 +55,8 @@ function postsOf(rounds: readonly ClusterState[]): string[] {
 }
 
 const times = (count: number, state: ClusterState) => Array<ClusterState>(count).fill(state);
+const shutOut = (...ids: string[]) =>
+  cluster([], [], { shutOut: ids.map((message) => ({ code: 'QRT-HOST-FIREWALL', message, fix: '' })) });
 const changing = (state: ClusterState, ...expectedAway: string[]) => ({ ...state, isChanging: true, expectedAway });
 
 test.each([
@@ -92,6 +94,11 @@ test.each([
     'a leader that fails requests is no evidence of health',
     times(2, { ...HEALTHY, unanswered: 'the leader fails a login' }),
     ['1 problem CHECK-FAILED'],
+  ],
+  [
+    'firewalls are an outage once they shut clients out of every node',
+    [...times(2, shutOut('a-1', 'b-1')), ...times(2, shutOut(...VOTERS))],
+    ['3 problem HOST-FIREWALL'],
   ],
   ['an endpoint that is down is an outage', times(2, cluster([], ['BALANCER-DOWN'])), ['1 problem BALANCER-DOWN']],
 ])('%s', (_, rounds, expected) => {
