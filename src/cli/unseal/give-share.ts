@@ -2,6 +2,7 @@ import type { AgentClient } from '../../channel/index.js';
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
+import { withoutGivenUp } from '../../operations/keys/given-up.js';
 import { type AgentStatus, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 
 /** After its last share a joining node loads the log, and still reports "sealed" for about a second (measured). */
@@ -22,7 +23,7 @@ export interface ShareOutcome {
  * With `only`, at most that one.
  *
  * @throws QuorateError `QRT-SEAL` when the seal of this cluster does not use shares, `QRT-NO-MACHINE` when there is no
- * such node.
+ * such node, `QRT-NOT-A-MEMBER` when the cluster has continued without it.
  */
 export async function sealedNodes(
   environment: Environment,
@@ -42,7 +43,8 @@ export async function isBetweenSeals(environment: Environment, { seal }: Cluster
 async function sharingNodes(environment: Environment, seal: string, only?: string) {
   if (only !== undefined) await environment.agent(only);
   const machines = await (await environment.platformClient()).machines();
-  const ids = machines.filter(({ id, role }) => role === 'member' && (only ?? id) === id).map(({ id }) => id);
+  const members = machines.filter(({ id, role }) => role === 'member' && (only ?? id) === id).map(({ id }) => id);
+  const ids = await withoutGivenUp(environment, members, only);
   const engines = await Promise.all(
     ids.map(async (id) => {
       if ((await (await environment.platformClient()).state(id)) === 'stopped') return [];

@@ -17,6 +17,7 @@ import {
   reasonOf,
   slownessOf,
 } from '../../schema/index.js';
+import { withoutGivenUp } from './given-up.js';
 
 /** An engine reads its whole database file when it starts. */
 const UNSEALED_MS = 120_000;
@@ -53,7 +54,8 @@ export async function bringKeyBack(
 ): Promise<readonly KeyOutcome[]> {
   const state = caughtUp(await findPeerSeal(environment.store), await heardStates(clusterPlatform(environment)));
   if (state === undefined) throw recordLost(environment.store);
-  const members = state.members.map(({ id }) => id).filter((id) => id === (only ?? id));
+  const recorded = state.members.map(({ id }) => id).filter((id) => id === (only ?? id));
+  const members = await withoutGivenUp(environment, recorded, only);
   if (only !== undefined && members.length === 0) throw noMember(environment.name, only);
   const master = await masterKeyOf(environment, spec, state.fingerprint, source);
   source.progress(`giving the key of the seal to ${members.join(', ')}`);
