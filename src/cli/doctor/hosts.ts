@@ -1,14 +1,18 @@
 import * as z from 'zod';
 import {
+  allowlistRisk,
   blockedSources,
   firewallCommands,
   firewallFix,
   HostShell,
   hostProblems,
   missingNft,
+  readInventory,
   rejectedRedirect,
   ServerSystem,
+  savedTableRisks,
   swapRisks,
+  unnamedUsersRisk,
 } from '../../drivers/index.js';
 import { openEnvironment } from '../../environment/index.js';
 import {
@@ -77,14 +81,14 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
       const found = await hostProblems(shell, needs);
       return found.length === 0 && services ? await checkNft(shell) : found;
     });
-    if (missing.length > 0) return missing.map(({ problem, fix }) => fail(name, problem, fix));
+    const risks = await logIn(host, (shell) => checkRisks(shell, machines.environment, services !== undefined));
+    if (missing.length > 0) return [...missing.map(({ problem, fix }) => fail(name, problem, fix)), ...risks];
     await hosting?.assertFree({ ...login, address }, { nodes: addresses, virtual: virtual_ip?.address });
     const fit = `can run a node on ${addresses.join(' and ')}${wrapping ? `, with its ${wrapping.wrap.toUpperCase()}` : ''}`;
-    const swap = (await logIn(host, swapRisks)).map(({ problem, fix }) => warn(`swap ${address}`, problem, fix));
     reboots.set(address, await logIn(host, (shell) => new ServerSystem(shell).automaticReboot()));
-    if (addresses.length > 1) return [ok(name, fit), ...swap];
+    if (addresses.length > 1) return [ok(name, fit), ...risks];
     const fix = 'A second address in `nodeAddresses` enables blue/green upgrades.';
-    return [warn(name, `${fit}, but not a second one during an upgrade`, fix), ...swap];
+    return [warn(name, `${fit}, but not a second one during an upgrade`, fix), ...risks];
   };
   const hosts = stack.locals.quorate_hosts;
   await HostShell.logInFirst(
@@ -98,6 +102,20 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     ...automaticReboots(machines.environment, reboots),
     ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), services?.port, logIn)),
   ];
+}
+
+/** What may harm a node or its server later. */
+async function checkRisks(shell: HostShell, environment: string, runsServices: boolean): Promise<Finding[]> {
+  const inventory = await readInventory(shell, environment);
+  const risks = {
+    swap: await swapRisks(shell),
+    firewall: savedTableRisks(inventory),
+    accounts: [unnamedUsersRisk(inventory, environment) ?? []].flat(),
+    fapolicyd: runsServices ? [allowlistRisk(inventory) ?? []].flat() : [],
+  };
+  return Object.entries(risks).flatMap(([check, found]) =>
+    found.map(({ problem, fix }) => warn(`${check} ${shell.host.address}`, problem, fix)),
+  );
 }
 
 const NOTE_AFTER_MS = 2_000;

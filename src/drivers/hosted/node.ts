@@ -1,12 +1,15 @@
+import { dirname } from 'node:path';
 import * as z from 'zod';
 import { quotedWord } from '../../lib/index.js';
 import { environmentName, MACHINE_IDENTITY, machineId, QuorateError, SERVICES_HOME } from '../../schema/index.js';
 import type { MachineState } from '../driver.js';
+import { lockOn } from './lock.js';
 import type { HostShell } from './shell.js';
 import { HOSTED, type HostedName } from './unit.js';
+import { deleteUsers } from './users.js';
 
-/** One change of a host at a time. A lock on a directory that every host has leaves no file behind. */
-export const LOCK = 'exec 9< /var/lib; flock 9';
+/** One change of a host at a time. */
+export const LOCK = lockOn('/run/quorate-deploy.lock', 600);
 const NEEDRESTART = '/etc/needrestart';
 const IDENTITY = 'environment-id';
 
@@ -25,12 +28,18 @@ const booted = z.object({
   virtual_ip: z.object({ address: z.string() }).optional(),
 });
 
-/** The nodes on a host, running or not. What a create left before it stored an image is no node. */
-export async function nodesOnHost(shell: HostShell): Promise<readonly NodeOnHost[]> {
-  const script = `list() { echo "$(cat "$home/${IDENTITY}" 2>/dev/null || echo -) $(tr -d '\\n' < "$home/$1")"; }
+/** Shell text whose output {@link nodesIn} reads. What a create left before it stored an image is no node. */
+export const LIST_NODES = `list() { echo "$(cat "$home/${IDENTITY}" 2>/dev/null || echo -) $(tr -d '\\n' < "$home/$1")"; }
 for home in ${HOSTED}/*; do [ ! -e "$home/root.sha256" ] || list upper${MACHINE_IDENTITY}; done
 for home in ${SERVICES_HOME}/*; do [ ! -e "$home/image/manifest.json" ] || list identity.json; done`;
-  const lines = (await shell.run('list its nodes', script)).matchAll(/^(\S+) (\{.*\})$/gm);
+
+/** The nodes on a host, running or not. */
+export async function nodesOnHost(shell: HostShell): Promise<readonly NodeOnHost[]> {
+  return nodesIn(await shell.run('list its nodes', LIST_NODES));
+}
+
+export function nodesIn(output: string): readonly NodeOnHost[] {
+  const lines = output.matchAll(/^(\S+) (\{.*\})$/gm);
   return [...lines].map(([, identity = '-', json = '']) => {
     const { environment, machine_id: id, address, virtual_ip } = booted.parse(JSON.parse(json));
     return {
@@ -98,20 +107,24 @@ export abstract class HostedNode {
     await this.shell.run(`stop ${this.name.id}`, `${kill}systemctl stop ${name}.service`);
   }
 
-  /** @throws QuorateError `QRT-HOST-DISK` when its unit exists without its files: {@link wipe} removes the unit first */
+  /**
+   * @throws QuorateError `QRT-HOST-DISK` when its unit exists without its files, which {@link wipe} never leaves. The
+   *   files of another node in their place show that the disk is mounted.
+   */
   async state(): Promise<MachineState> {
     const { home, name, watched } = this.paths;
     const unit = `/etc/systemd/system/${name}.service`;
-    const script = `if [ -z "$(ls -A ${home} 2>/dev/null)" ] && [ -e ${unit} ]; then echo unmounted
+    const script = `if [ ! -e ${home} ] && [ -n "$(ls -d ${dirname(home)}/*/${IDENTITY} 2>/dev/null)" ]; then echo gone
+elif [ -z "$(ls -A ${home} 2>/dev/null)" ] && [ -e ${unit} ]; then echo unmounted
 elif [ -d ${home} ]; then systemctl is-active ${watched} || true
 else echo gone; fi`;
-    const { id, environment } = this.name;
+    const { id } = this.name;
     const state = (await this.shell.run(`look at ${id}`, script)).trim();
     if (state !== 'unmounted') return STATES[state] ?? 'unknown';
     throw new QuorateError(
       'QRT-HOST-DISK',
       `${this.shell.host.address} has the unit of ${id}, but not its files in ${home}: a disk may not be mounted`,
-      `Mount the disk, then deploy. If its data is lost, run \`quorate node remove ${environment} ${id} --lost\` first, or, if it is no longer a member, delete ${unit}.`,
+      `Mount the disk, then deploy. If its data is lost for good, delete ${unit} on the server instead: a deploy then replaces the node.`,
     );
   }
 
@@ -132,17 +145,18 @@ else echo gone; fi`;
     const { home, name } = this.paths;
     const script = `${LOCK}
 cd /etc/systemd/system
-if [ -e ${name}.service ]; then
+if [ -e ${name}.service ] || systemctl --quiet is-active ${name}.service; then
   # A former leader sleeps for ten seconds before it exits.
   timeout 1.5 systemctl stop ${name}.service || systemctl kill --signal=KILL ${name}-engine.service 2>/dev/null || true
   systemctl stop ${name}.service
-  systemctl --quiet --no-reload disable ${name}.service
+  [ ! -e ${name}.service ] || systemctl --quiet --no-reload disable ${name}.service
   systemctl reset-failed '${name}*' 2>/dev/null || true
 fi
 rm -f ${name}.service ${name}-* ${exemptionOf(name)}
 [ -e ${NEEDRESTART}/needrestart.conf ] || rmdir ${NEEDRESTART}/conf.d ${NEEDRESTART} 2>/dev/null || true
 systemctl daemon-reload
 rm -rf --one-file-system ${home}
+${deleteUsers(name)}
 rmdir "$(dirname ${home})" 2>/dev/null || true
 sync -f /var/lib /etc`;
     await this.shell.run(`remove ${this.name.id}`, script);

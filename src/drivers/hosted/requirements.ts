@@ -52,6 +52,13 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   tpm2_createprimary: WRAPPING_PACKAGES.tpm,
   'pkcs11-tool': WRAPPING_PACKAGES.hsm,
 };
+/** Those that have another name on RHEL and its relatives. */
+const RPM_NAMES: Readonly<Record<string, string>> = {
+  iproute2: 'iproute',
+  mount: 'util-linux',
+  procps: 'procps-ng',
+  'openssh-client': 'openssh',
+};
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 /** Two images, and room for the data of two nodes. */
 const MIN_MIB = 1024;
@@ -137,6 +144,7 @@ said=$(TSS2_LOG=all+none timeout 10 ${tool} ${args} 2>&1 > /dev/null < /dev/null
 /** Finds what a host lacks, and changes nothing on it. */
 export async function hostProblems(shell: HostShell, needs: HostRequirements): Promise<readonly HostProblem[]> {
   const script = `[ -d /run/systemd/system ] || echo systemd
+command -v apt-get > /dev/null || ! command -v dnf > /dev/null || echo dnf
 echo processor $(uname -m)
 echo disk $(df -Pk /var/lib | awk 'NR == 2 { print int($(NF - 2) / 1024) }')
 (
@@ -149,19 +157,27 @@ ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)
   const lines = output.split('\n');
   const isServed = lines.includes(`port ${port}`) && (await foreignEngines(shell)).length > 0;
   const problemIn = (line: string) =>
-    isServed && line === `port ${port}` ? servedPort(port) : problemOf(line.split(' '), needs);
+    isServed && line === `port ${port}` ? servedPort(port) : problemOf(line.split(' '), needs, lines.includes('dnf'));
   return [...lines.flatMap((line) => problemIn(line) ?? []), ...filterProblems(output)];
+}
+
+function installCommand(debianPackage: string, hasDnf: boolean): string {
+  return hasDnf ? `dnf install ${RPM_NAMES[debianPackage] ?? debianPackage}` : `apt-get install ${debianPackage}`;
 }
 
 function problemOf(
   [kind, value = '', ...rest]: readonly string[],
   { architecture }: HostRequirements,
+  hasDnf: boolean,
 ): HostProblem | null {
   switch (kind) {
     case 'systemd':
       return { problem: 'it does not run systemd', fix: 'Use a server with systemd, for example Debian 12.' };
     case 'program':
-      return { problem: `${value} is not installed`, fix: `As root: apt-get install ${PROGRAMS[value]}` };
+      return {
+        problem: `${value} is not installed`,
+        fix: `As root: ${installCommand(PROGRAMS[value] ?? value, hasDnf)}`,
+      };
     case 'module':
       return { problem: `its kernel has no ${value}`, fix: `Install or allow the kernel module ${value}.` };
     case 'loop':

@@ -1,11 +1,14 @@
 import { createInterface } from 'node:readline';
 import { maskSecrets, promptly, quotedWord } from '../../lib/index.js';
 import { IN_CONTAINER, REBOOT_REQUIRED, visible } from '../../schema/index.js';
+import { lockOn } from './lock.js';
 import type { HostShell } from './shell.js';
 
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id';
 /** Held while the user's command runs, which outlasts a broken connection. */
-const LOCK = 'flock --close /run/quorate-reboot.lock';
+const LOCK = '/run/quorate-command.lock';
+/** How long the command of an interrupted run is waited for. */
+const EARLIER_SECONDS = 900;
 const EXITED = 'quorate-exit-code';
 
 /** Debian marks a new kernel only if unattended-upgrades is installed, and other distributions never do. */
@@ -35,9 +38,9 @@ export class ServerSystem {
     return (await this.shell.run('read its settings for updates', AUTOMATIC_REBOOT)).trim() || null;
   }
 
-  /** Waits for a command of an earlier {@link run}. */
+  /** Waits for a command of an earlier {@link run}, and fails after 15 minutes. */
   async awaitCommand(): Promise<void> {
-    await this.shell.run('wait for an earlier command', `${LOCK} true`);
+    await this.shell.run('wait for an earlier command', lockOn(LOCK, EARLIER_SECONDS));
   }
 
   /** Ends this boot, unless it is over. The connection may break before this returns. */
@@ -49,15 +52,17 @@ export class ServerSystem {
 
   /**
    * Runs a shell command as root, without input. It continues if the connection breaks, because a package manager must
-   * not be interrupted.
+   * not be interrupted. The server's log gets its text, with known secrets masked.
    *
    * @returns its exit code; null if the connection broke
    */
   async run(command: string, onLine: (line: string) => void, signal: AbortSignal): Promise<number | null> {
-    // Sent as input, which sudo does not log.
+    // The unmasked text is sent as input, which sudo does not log.
     const child = this.shell.spawn(`command=$(cat)
+printf '%s runs as root: %s\\n' "\${SUDO_USER:-root}" ${quotedWord(maskSecrets(command))} | logger -t quorate -p authpriv.notice || true
 export DEBIAN_FRONTEND=noninteractive
-{ code=0; ${LOCK} sh -c "$command" || code=$?; printf '\\n${EXITED} %s\\n' $code; } < /dev/null 2>&1 | { cat || cat > /dev/null; } 2> /dev/null`);
+{ code=0; (${lockOn(LOCK, EARLIER_SECONDS)}
+sh -c "$command" 9<&-; exit $?) || code=$?; printf '\\n${EXITED} %s\\n' $code; } < /dev/null 2>&1 | { cat || cat > /dev/null; } 2> /dev/null`);
     child.stdin.end(command);
     child.stderr.resume();
     const read = async () => {

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { endOfOutput, quotedWord } from '../../lib/index.js';
 import {
@@ -15,9 +15,9 @@ import { HostedNode, LOCK } from './node.js';
 import { assertNoProblems, filterCheck, filterProblems, type HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
 import type { HostedName } from './unit.js';
+import { chooseUsers, findUsers, makeHome, nameUsers, restoreOwners } from './users.js';
 
-/** User IDs that neither distributions nor systemd allocate (systemd's "Users, Groups, UIDs and GIDs"). */
-const IDS = { first: 60_800, last: 61_182 };
+const UNITS = '/etc/systemd/system';
 
 /** A text file on the server. */
 interface TextFile {
@@ -90,24 +90,23 @@ export class ServicesNode extends HostedNode {
     const { root, home } = this.#layout;
     const script = `${LOCK}
 mkdir -p ${root} && cd ${root}
-for agent in $(seq ${IDS.first} 2 ${IDS.last}); do
-  engine=$((agent + 1))
-  # getent fails for an unknown ID, and dash applies -e inside a command substitution.
-  used=$(getent passwd $agent $engine || true; getent group $agent $engine || true
-    find ${SERVICES_HOME}/ -maxdepth 2 -name home -uid $agent ! -path ${home})
-  [ -n "$used" ] || break
-done
-[ -z "$used" ] || { echo 'all user IDs from ${IDS.first} to ${IDS.last + 1} are in use' >&2; exit 1; }
-make() { mkdir -p $1; chown +$2:+$3 $1; chmod $4 $1; }
-make ${home} $agent $agent 0755
-make ${home}/config $agent $agent 0700
-make ${home}/engine $agent $engine 2750
-make ${home}/data $engine $agent 0710
-make ${home}/logs $engine $agent 2770
+${chooseUsers(this.#unit, home)}
+${nameUsers(this.#unit)}
+${makeHome(home)}
 printf %s ${quotedWord(JSON.stringify(identity))} > ${this.#layout.identity}
 echo $agent`;
     const agent = Number((await this.shell.run(`create the directory of ${this.name.id}`, script)).trim());
     return { agent, engine: agent + 1 };
+  }
+
+  /** Gives its users their files and their accounts back. */
+  async reclaimFiles(): Promise<void> {
+    const script = `${LOCK}
+${findUsers(this.#unit)}
+[ -n "$agent" ] || exit 0
+${nameUsers(this.#unit)}
+${restoreOwners(this.#layout.home)}`;
+    await this.shell.run(`restore the owners of the files of ${this.name.id}`, script);
   }
 
   /** Gives it `nft`. @throws QuorateError `QRT-HOST-UNFIT` when the host has none and cannot download a usable one */
@@ -120,9 +119,12 @@ echo $agent`;
     assertNoProblems(this.shell, filterProblems(output));
   }
 
-  /** Writes its units and scripts. */
+  /** Writes its units and scripts, and keeps a copy of the units with its data. */
   async install(files: readonly TextFile[]): Promise<void> {
-    const lines = files.map(
+    const copies = files
+      .filter(({ path }) => dirname(path) === UNITS)
+      .map(({ path, content }) => ({ path: `${this.#layout.root}/units/${basename(path)}`, content }));
+    const lines = [...files, ...copies].map(
       ({ path, content }) => `mkdir -p ${dirname(path)}\nprintf %s ${quotedWord(content)} > ${path}`,
     );
     await this.shell.run(`store the units of ${this.name.id}`, 'sh -eu', Readable.from([`${lines.join('\n')}\n`]));
@@ -158,7 +160,7 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     const { root, runtime } = this.#layout;
     const [table, set] = [`inet ${this.#unit}`, `redirects_${Date.now()}`];
     const script = `cd ${runtime}
-exec 9< .
+exec 9<> nft
 flock 9
 cat > redirects <<END
 add set ${table} ${set} { type inet_service; flags timeout; elements = { ${listenerOf(from, 'redirected').port} timeout 2m } }
@@ -178,10 +180,18 @@ exit 1`;
     const { root, program } = this.#layout;
     const script = `${LOCK}
 test -e ${program}/manifest.json || { echo 'its image is missing' >&2; exit 1; }
+# The units are on another disk than the data, and may be reverted without it.
+if [ -d ${root}/units ]; then
+  for unit in ${root}/units/*; do
+    [ -e "${UNITS}/\${unit##*/}" ] || { cp "$unit" ${UNITS}; systemctl daemon-reload; }
+  done
+fi
+${findUsers(this.#unit)}
+${nameUsers(this.#unit)}
 ${this.exemptFromNeedrestart()}
 systemctl --quiet enable ${this.#unit}.service
 # A power cut must not find half a node.
-sync -f ${root} /etc/systemd/system
+sync -f ${root} ${UNITS}
 systemctl start ${this.#unit}.service ${this.#unit}-agent.service || { journalctl --quiet -o cat -n 10 -u '${this.#unit}*' >&2; exit 1; }`;
     await this.shell.run(`start ${this.name.id}`, script);
   }

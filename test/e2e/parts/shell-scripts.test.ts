@@ -8,6 +8,7 @@ import { firewallCommands, rejectedRedirect } from '../../../src/drivers/hosted/
 import { readFirewall } from '../../../src/drivers/hosted/firewall/read.js';
 import { assertNotServed, foreignEngines } from '../../../src/drivers/hosted/foreign-engines.js';
 import { transferImage } from '../../../src/drivers/hosted/image-transfer.js';
+import { readInventory } from '../../../src/drivers/hosted/inventory.js';
 import { HostedMachine } from '../../../src/drivers/hosted/machine.js';
 import { blockedSources } from '../../../src/drivers/hosted/reachability.js';
 import { assertHostReady } from '../../../src/drivers/hosted/requirements.js';
@@ -121,6 +122,7 @@ async function examineServer(shell: HostShell): Promise<void> {
     assertServerCertificate(shell, partial({ listener: LISTENER })),
     firewallCommands(shell, NETWORKS),
     readFirewall(shell),
+    readInventory(shell, 'prod'),
     ...[system.bootId(), system.needsReboot(), system.automaticReboot(), system.awaitCommand()],
     ...[system.reboot('boot'), system.run('true', progress, signal)],
   );
@@ -134,7 +136,7 @@ async function operateNodes(shell: HostShell): Promise<void> {
     ...[node.admit([IP]), node.holdClients(true), node.holdClients(false), node.takeRedirects(ADDRESS, ADDRESS)],
     ...[container.prepare(IDENTITY, IP), container.receive('package.json', SUM)],
     ...[node, container].flatMap((one) => [one.start(), one.mark('id'), one.stop({ power: true }), one.wipe()]),
-    ...[node.state(), node.journal(10), node.engineLog(10)],
+    ...[node.state(), node.journal(10), node.engineLog(10), node.reclaimFiles()],
   );
 }
 

@@ -49,7 +49,8 @@ export async function requirePassword(rig: Rig, { name }: Server, password: stri
   );
 }
 
-const FOOTPRINT = `find /etc /usr /opt /srv /root -xdev ! -type d -printf '%p %s %l\\n' | sort | sha256sum
+/** `useradd` and `userdel` keep the previous version of each file that they change, as `/etc/passwd-` for example. */
+const FOOTPRINT = `find /etc /usr /opt /srv /root -xdev ! -type d ! -regex '/etc/[a-z]*-' -printf '%p %s %l\\n' | sort | sha256sum
 find /etc/systemd /var/lib -maxdepth 3 -iname '*quorate*'
 cat /etc/passwd /etc/group /etc/ssh/sshd_config /var/lib/dpkg/status | sha256sum
 systemctl list-units --all --plain --no-legend '*quorate*'

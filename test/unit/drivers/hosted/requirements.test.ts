@@ -52,3 +52,13 @@ test.each([
   const found = await hostProblems(shell, { architecture: 'amd64', addresses: ['127.0.0.1:8210'] });
   expect(found.map(({ problem }) => problem)).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
+
+test.each([
+  ['ss', 'apt-get install iproute2'],
+  ['ss | apt-get', 'dnf install iproute'],
+])('a host without "%s" is told to run %s', async (missing, fix) => {
+  const command = `command() { case $2 in ${missing}) false ;; esac; }`;
+  const shell = await hostWith({ 'run/systemd/system/unit': '' }, `${CAPABLE}\n${command}`);
+  const found = await hostProblems(shell, { architecture: 'amd64', addresses: ['127.0.0.1:8210'] });
+  expect(found).toEqual([{ problem: 'ss is not installed', fix: `As root: ${fix}` }]);
+});

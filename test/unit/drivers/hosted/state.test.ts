@@ -14,6 +14,7 @@ test.each([
   ['QRT-HOST-DISK', [UNIT]],
   ['QRT-HOST-DISK', [UNIT, HOME]],
   ['gone', []],
+  ['gone', [UNIT, 'var/lib/quorate-services/prod-a-00000000/environment-id']],
 ])('a node is %s on a host with %j', async (expected, paths) => {
   const root = await temporaryDir();
   for (const path of paths) {

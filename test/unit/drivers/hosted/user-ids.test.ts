@@ -6,6 +6,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type HostShell, ServicesNode } from '../../../../src/drivers/index.js';
 import type { IdentityDocument } from '../../../../src/schema/index.js';
 
+const NO_ACCOUNTS = 'groupadd() { false; }; useradd() { false; }';
+
 let varLib: string;
 beforeEach(async () => {
   varLib = await mkdtemp(join(tmpdir(), 'user-ids-'));
@@ -16,7 +18,12 @@ afterEach(() => rm(varLib, { recursive: true }));
 describe.runIf(process.getuid?.() === 0).each(['sh', 'bash'])('the user IDs of a new node, under %s', (binary) => {
   const prepare = (id: string, prelude = '') => {
     const run = async (_: string, script: string) =>
-      (await execa(binary, ['-euc', `${prelude}\n${script.replaceAll('/var/lib', varLib)}`])).stdout;
+      (
+        await execa(binary, [
+          '-euc',
+          `${NO_ACCOUNTS}\n${prelude}\n${script.replaceAll(/\/var\/lib|\/run|\/etc/g, varLib)}`,
+        ])
+      ).stdout;
     return new ServicesNode({ run } as HostShell, { environment: 'prod', id }).prepare({} as IdentityDocument);
   };
 
@@ -27,8 +34,15 @@ describe.runIf(process.getuid?.() === 0).each(['sh', 'bash'])('the user IDs of a
   });
 
   test('are not those of a group', async () => {
-    const getent = 'getent() { [ "$1 $3" != "group 60801" ] || echo staff:x:60801:; return 2; }';
+    const getent = 'getent() { [ "$*" != "group 60800 60801" ] || echo staff:x:60801:; return 2; }';
     expect(await prepare('a-00000001', getent)).toEqual({ agent: 60_802, engine: 60_803 });
+  });
+
+  test('are those of its own accounts, and not those of a node whose files were given to root', async () => {
+    const getent =
+      'getent() { [ "$1 $2" != "passwd 60800" ] || echo "x:x:60800:60800:node quorate-prod-a-00000001:/"; }';
+    expect(await prepare('a-00000002', getent)).toEqual({ agent: 60_802, engine: 60_803 });
+    expect(await prepare('a-00000001', getent)).toEqual({ agent: 60_800, engine: 60_801 });
   });
 
   test('are never shared, even if none is free', async () => {
