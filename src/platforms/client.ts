@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
 import type { MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
-import type { Firewall, MachineRecord, ServerSystem } from '../drivers/index.js';
+import type { Firewall, HostProblem, MachineRecord, ServerSystem } from '../drivers/index.js';
 import type { ProgramFile } from '../image/index.js';
 import type { ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
@@ -30,7 +30,7 @@ export interface PlatformClient {
   machine(id: string): Promise<Machine | null>;
   /** `gone` and `stopped` are what the platform itself says, never a guess (law 9). */
   state(id: string): Promise<MachineState>;
-  /** Why the machine's state is unknown although its server answers: a rejected login, or a missing disk. */
+  /** Why the machine's state is unknown although its server answers: a rejected login or a missing disk, for example. */
   refusal?(id: string): Problem | undefined;
   /** The channel to the machine's agent. It connects when it is first used. @throws QuorateError `QRT-NO-MACHINE` */
   channel(id: string): Promise<AgentChannel>;
@@ -105,6 +105,37 @@ interface AddressHolder extends Pick<Machine, 'id' | 'slot' | 'address'> {
   readonly unsaved: string | undefined;
 }
 
+/** How long a login may take. */
+export interface LoginWay {
+  readonly signal?: AbortSignal | undefined;
+  /** Whether a slow login is tried again. @default false */
+  readonly patient?: boolean;
+}
+
+/** A node of the environment that a server has although the store does not expect it there. */
+export interface Stray extends Pick<Machine, 'id' | 'address'> {
+  /**
+   * `earlier`: it was replaced. `unrecorded`: it has the environment's ID, and no record. `copy`: it is also on its own
+   * server. `misplaced`: it belongs on another server, and was not seen there.
+   */
+  readonly kind: 'earlier' | 'unrecorded' | 'copy' | 'misplaced';
+  /** The login that has found it. */
+  readonly host: Host;
+  /** The address of the server that it belongs on. @default none */
+  readonly home?: string | undefined;
+  readonly hasData: boolean;
+}
+
+/** How a server differs from its records. */
+export interface ServerFindings {
+  readonly host: Host;
+  readonly strays: readonly Stray[];
+  /** Its nodes whose files belong to other users. */
+  readonly misowned: readonly string[];
+  /** What does not harm its nodes. */
+  readonly risks: readonly HostProblem[];
+}
+
 /** Makes machines in servers that exist, and removes them. */
 export interface Hosting {
   /** @throws QuorateError `QRT-ADOPT` when a Vault or OpenBao serves this port of the host; also those of the login */
@@ -119,6 +150,10 @@ export interface Hosting {
    * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`; also those of the login
    */
   assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
+  /** Compares what the host has with the store. Changes nothing. @throws QuorateError of the login */
+  examine(host: Host, way?: LoginWay): Promise<ServerFindings>;
+  /** Deletes these strays, and gives the nodes their files back. The caller has to know that this is safe. */
+  repair(findings: ServerFindings, signal?: AbortSignal): Promise<void>;
   /** Notes that a deploy plans a node on this host's own address, and starts to upload its programs. Never fails. */
   uploadEarly(host: Host, programs: () => Promise<readonly ProgramFile[]>): void;
   /** Makes a machine and returns its id. Unless it waits, its agent answers by then. A failure leaves nothing. */

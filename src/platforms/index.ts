@@ -8,7 +8,7 @@ export {
   stockMachines,
   writeSite,
 } from './choose.js';
-export type { Faults, Hosting, ListedMachine, Machine, PlatformClient } from './client.js';
+export type { Faults, Hosting, ListedMachine, Machine, PlatformClient, ServerFindings, Stray } from './client.js';
 export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
 export { ALLOW_OLDER, DELETED_SERVERS, DEPLOYING, REBUILD_STATE } from './variables.js';

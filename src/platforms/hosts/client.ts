@@ -23,6 +23,7 @@ import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
 import { listens, ReachabilityCache } from './reachability.js';
+import { loginRefusal, misplaced, notExecutable, notStarting, onlySshFails } from './refusals.js';
 import { hasAddress, Servers } from './servers.js';
 import { Tunnels } from './tunnels.js';
 
@@ -34,6 +35,14 @@ const POLL_MS = 100;
 const LOG_LINES = 15;
 /** While a machine boots, its host is asked at this interval whether it has failed. */
 const FAILED_MS = 10_000;
+
+/** The result of one poll of a machine. */
+interface Sighting {
+  readonly state: MachineState;
+  /** Whether that is all that silence allows to say. @default false */
+  readonly isSilent?: boolean;
+  readonly refusal?: Problem | undefined;
+}
 
 /** Machines in servers that exist. The store lists them, their hosts say whether they run, SSH reaches their agents. */
 export class HostsClient implements PlatformClient {
@@ -213,40 +222,63 @@ export class HostsClient implements PlatformClient {
 
   /** Its state, and whether that is all that silence allows to say. */
   async #poll(machine: EnrolledMachine): Promise<readonly [MachineState, silent: boolean]> {
-    this.#refusals.delete(machine.id);
-    const failed = (error: unknown) => {
-      if (
-        hasCode(error, 'QRT-HOST-DISK', 'QRT-HOST-SUDO') ||
-        (isAbsent(error) && error.code !== 'QRT-HOST-UNREACHABLE')
-      ) {
-        this.#refusals.set(machine.id, { code: error.code, message: error.message, fix: error.fix });
-      }
-      return null;
-    };
-    const answers = hasPortBlock(machine.address)
-      ? await this.#answers(machine).catch(failed)
-      : await listens(machine.address);
-    if (answers) return ['running', false];
-    // Plans and monitors may have a route to the nodes, and no login.
-    if (answers === null && (await healthAt(machine.address, DIRECT_MS, machine.id))) {
-      if (!this.#refusals.has(machine.id)) this.#refusals.set(machine.id, onlySshFails(machine));
-      return ['running', true];
-    }
-    // A silent host proves nothing (law 9), but the operator's word does.
-    if ((await new OpStateStore(this.owner.store).read()).declaredLost.includes(machine.id)) return ['stopped', true];
-    const state = answers === null ? null : await this.#servers.node(machine, (node) => node.state()).catch(failed);
-    return [state ?? 'unknown', state === null];
+    const { state, isSilent = false, refusal } = await this.#observe(machine);
+    if (refusal) this.#refusals.set(machine.id, refusal);
+    else this.#refusals.delete(machine.id);
+    return [state, isSilent];
   }
 
-  /** Whether its agent's socket accepts a connection. @throws QuorateError of the login */
-  async #answers(machine: EnrolledMachine): Promise<boolean> {
+  async #observe(machine: EnrolledMachine): Promise<Sighting> {
+    const { id, address } = machine;
+    const failure = hasPortBlock(address) ? await this.#failureOf(machine) : !(await listens(address));
+    if (!failure) return { state: 'running' };
+    // Plans and monitors may have a route to the nodes, and no login.
+    if (isAbsent(failure) && (await healthAt(address, DIRECT_MS, id)))
+      return {
+        state: 'running',
+        isSilent: true,
+        refusal: (await this.#refusalIn(failure, machine)) ?? onlySshFails(machine),
+      };
+    // A silent host proves nothing (law 9), but the operator's word does.
+    if ((await new OpStateStore(this.owner.store).read()).declaredLost.includes(id))
+      return { state: 'stopped', isSilent: true };
+    const silence = async (error: unknown): Promise<Sighting> => ({
+      ...{ state: 'unknown', isSilent: true },
+      refusal: await this.#refusalIn(error, machine),
+    });
+    return isAbsent(failure) ? await silence(failure) : await this.#askServer(machine, failure).catch(silence);
+  }
+
+  /** What the server says of a node whose agent does not answer. @throws QuorateError of the login, `QRT-HOST-DISK` */
+  async #askServer(machine: EnrolledMachine, failure: unknown): Promise<Sighting> {
+    const { name } = this.owner;
+    const state = await this.#servers.node(machine, (node) => node.state());
+    if (state === 'gone') {
+      const { strays = [] } = machine.host ? await this.hosting.examine(machine.host) : {};
+      const other = strays.find(({ kind }) => kind === 'misplaced');
+      return other ? { state: 'unknown', refusal: misplaced(machine, other) } : { state };
+    }
+    if (/bin\/node: (Permission denied|Operation not permitted)/.test(reasonOf(failure)))
+      return { state, refusal: notExecutable(machine, reasonOf(failure), name) };
+    if (state !== 'unknown') return { state };
+    const journal = await this.#servers.node(machine, (node) => node.journal(2 * LOG_LINES));
+    return { state, refusal: notStarting(machine, journal, name) };
+  }
+
+  async #refusalIn(error: unknown, machine: EnrolledMachine): Promise<Problem | undefined> {
+    const isAnswer = hasCode(error, 'QRT-HOST-DISK', 'QRT-HOST-SUDO', 'QRT-HOST-COMMAND') || isAbsent(error);
+    if (!isAnswer || error.code === 'QRT-HOST-UNREACHABLE') return undefined;
+    return loginRefusal(error, machine, await this.#servers.nodes());
+  }
+
+  /** Why its agent's socket accepts no connection; null if it does. */
+  async #failureOf(machine: EnrolledMachine): Promise<unknown> {
     try {
       const tunnel = await this.#tunnels.to(machine);
       (await tunnel.connect(this.#socketOf(machine), AbortSignal.timeout(ANSWER_MS))).destroy();
-      return true;
+      return null;
     } catch (error) {
-      if (isAbsent(error)) throw error;
-      return false;
+      return error;
     }
   }
 
@@ -268,15 +300,6 @@ function listed({ id, slot, zone, image, address, claimed, instance, host, phase
   const waits = phase === 'waiting';
   // One that waits has no data yet, and asking it for snapshots would reach the machine that has its address.
   return { ...about, role: 'member', ownDisk: !waits, host: host?.address ?? instance, waits };
-}
-
-function onlySshFails(machine: EnrolledMachine): Problem {
-  const { host } = listed(machine);
-  return {
-    code: 'QRT-HOST-UNREACHABLE',
-    message: `${machine.id} answers on ${ipOf(machine.address)}, but ssh does not reach its host ${host} from this workstation`,
-    fix: `Try \`ssh ${host}\`. Every operator needs the stack's SSH aliases and jump hosts in ~/.ssh/config.`,
-  };
 }
 
 async function noPartition(): Promise<never> {

@@ -1,5 +1,6 @@
-import { OpStateStore } from '../../cluster/index.js';
+import { OpStateStore, readSpec } from '../../cluster/index.js';
 import {
+  allowlistRisk,
   assertHostReady,
   assertNotServed,
   EarlyUpload,
@@ -9,16 +10,18 @@ import {
   newMachineId,
   nodesOnHost,
   readFirewall,
+  readInventory,
   ServerSystem,
   ServicesNode,
 } from '../../drivers/index.js';
 import { hasTerminal, shared } from '../../lib/index.js';
-import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError } from '../../schema/index.js';
+import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError, reasonOf } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
 import { type HostAddresses, type HostedRequest, type Hosting, noMachine } from '../client.js';
 import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { imageFileOf } from './compressed.js';
+import { examine, repair } from './examine.js';
 import { prepareContainer, prepareServices } from './install.js';
 import { admitServers, assertConnected, lacksMembers } from './members.js';
 import { assertServerCertificate } from './server-certificate.js';
@@ -28,6 +31,9 @@ import type { Servers } from './servers.js';
 export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['start']): Hosting {
   const { environment, registry } = servers;
   const lost = async () => (await new OpStateStore(owner.store).read()).declaredLost;
+  // The release of the last machine ends the dissolution, and deletes the spec.
+  const isDestroyed = async () =>
+    (await new OpStateStore(owner.store).read()).dissolved || !(await readSpec(owner.store));
 
   async function start(id: string, signal?: AbortSignal): Promise<void> {
     await admitServers(servers, await lost(), signal);
@@ -94,14 +100,20 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
     } catch (error) {
       await registry.change(id, { released: true });
       await wipeIn(shell, about).catch(() => undefined);
-      throw error;
+      throw await withAllowlist(shell, environment, error);
     }
   }
 
   async function wipe(machine: EnrolledMachine, signal?: AbortSignal): Promise<void> {
     const { id, host, phase } = machine;
     if (host === undefined || phase === 'wiped') return;
-    const begin = () => servers.shell(machine, (shell) => wipeIn(shell, machine), { signal, patient: true });
+    const begin = async () => {
+      await servers.shell(machine, (shell) => wipeIn(shell, machine), { signal, patient: true });
+      if (!(await isDestroyed())) return;
+      // A destroy also takes the earlier nodes that a reverted server has brought back.
+      const strays = (await examine(servers, host, { signal })).strays.filter(({ kind }) => kind === 'earlier');
+      if (strays.length > 0) await repair(servers, { host, strays, misowned: [], risks: [] }, signal);
+    };
     // Terraform destroys the machines of all slots at once, and each of them tidies up.
     await shared(`wipe of ${environment} ${id}`, begin);
   }
@@ -112,6 +124,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
     assertNotServed: (host, port, signal) =>
       servers.logIn(host, (shell) => assertNotServed(shell, port, owner.name), { signal }),
+    examine: (host, way) => examine(servers, host, way),
+    repair: (findings, signal) => repair(servers, findings, signal),
     firewall: (host, signal) => servers.logIn(host, readFirewall, { signal }),
     assertCertificate: (host, server, signal) =>
       servers.logIn(host, (shell) => assertServerCertificate(shell, server), { signal }),
@@ -180,6 +194,14 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       return left;
     },
   };
+}
+
+/** fapolicyd leaves only "Operation not permitted" in the error of a node that it denies. */
+async function withAllowlist(shell: HostShell, environment: string, error: unknown): Promise<unknown> {
+  if (!/not permitted/i.test(reasonOf(error))) return error;
+  const risk = await readInventory(shell, environment).then(allowlistRisk, () => null);
+  if (risk === null) return error;
+  return new QuorateError('QRT-HOST-UNFIT', `${reasonOf(error)}; ${risk.problem}`, risk.fix, { cause: error });
 }
 
 /**

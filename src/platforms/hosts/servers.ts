@@ -2,32 +2,34 @@ import { dirname } from 'node:path';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
 import { hasTerminal } from '../../lib/index.js';
 import { type Host, hasPortBlock } from '../../schema/index.js';
-import { noMachine } from '../client.js';
+import { type EnvironmentStore, readIdentity } from '../../state/index.js';
+import { type LoginWay, noMachine } from '../client.js';
 import { type EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
-
-/** How long a login may take. */
-interface Way {
-  readonly signal?: AbortSignal | undefined;
-  /** Whether a slow login is tried again. @default false */
-  readonly patient?: boolean;
-}
 
 /** The servers of an environment: the records of their nodes, and root's shell on each. */
 export class Servers {
   readonly environment: string;
   readonly registry: MachineRegistry;
   readonly #project: string;
+  readonly #store: EnvironmentStore;
 
   constructor({ name, store, paths }: ClientOwner) {
     this.environment = name;
     this.registry = new MachineRegistry(store);
+    this.#store = store;
     this.#project = dirname(paths.root);
   }
 
   /** The nodes that have an address, or wait for one. */
   async nodes(): Promise<readonly EnrolledMachine[]> {
     return (await this.registry.all()).filter(hasAddress);
+  }
+
+  /** All machines that the environment ever had, and its ID, which is null before a deploy has finished. */
+  async records(): Promise<{ readonly machines: readonly EnrolledMachine[]; readonly identity: string | null }> {
+    const [machines, identity] = await Promise.all([this.registry.all(), readIdentity(this.#store)]);
+    return { machines, identity: identity?.id ?? null };
   }
 
   /** On a terminal, logs in to the nodes' hosts now, so that the prompts of `ssh` and sudo come before anything else. */
@@ -40,18 +42,22 @@ export class Servers {
   }
 
   /** Logs in to a host. @throws QuorateError of {@link HostShell.on} */
-  async logIn<T>(host: Host, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
+  async logIn<T>(host: Host, work: (shell: HostShell) => Promise<T>, way: LoginWay = {}): Promise<T> {
     return await HostShell.on(host, { project: this.#project, ...way }, work);
   }
 
   /** Logs in to the host of a node. */
-  async shell<T>({ id, host }: EnrolledMachine, work: (shell: HostShell) => Promise<T>, way: Way = {}): Promise<T> {
+  async shell<T>(
+    { id, host }: EnrolledMachine,
+    work: (shell: HostShell) => Promise<T>,
+    way: LoginWay = {},
+  ): Promise<T> {
     if (host === undefined) throw noMachine(this.environment, id);
     return await this.logIn(host, work, way);
   }
 
   /** Works on a node in its host. */
-  async node<T>(machine: EnrolledMachine, work: (node: HostedNode) => Promise<T>, way: Way = {}): Promise<T> {
+  async node<T>(machine: EnrolledMachine, work: (node: HostedNode) => Promise<T>, way: LoginWay = {}): Promise<T> {
     return await this.shell(machine, (shell) => work(this.nodeIn(shell, machine)), way);
   }
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { OpStateStore, readSpec } from '../../cluster/index.js';
-import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { drain, type Environment, noteImage, staleNode, updateMonitoring } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
 import { assertMayCertify } from '../../operations/certificates/rollover.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
@@ -16,6 +16,7 @@ import { noteEndpoint } from '../first-deploy.js';
 import type { PlanOf } from '../framework/index.js';
 import { isKnownAs } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
+import { needsRepair, repairServer, staleNodesIn } from '../stale-nodes.js';
 import { assertMayStop } from '../stop-guard.js';
 import { declarationOf, replacedTooEarly, unsavedMachine } from '../unsaved-machine.js';
 import { bakeOnDemand } from './image.js';
@@ -54,8 +55,11 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         return set('status', 'running');
       }
       const position = { environment, host, slot, node_addresses };
-      if (isKnownAs<Position>(position) && !provider.run.hasApplied)
+      if (isKnownAs<Position>(position) && !provider.run.hasApplied) {
         await assertAddressLeft(provider.environment(position.environment), position);
+        for (const { code, message } of await staleNodesIn(provider.environment(position.environment), position.slot))
+          warn(`${code}: ${message}`, 'The deploy deletes it if the cluster has a leader, and otherwise stops.');
+      }
       if (isKnownAs<Config>(config) && !provider.run.hasApplied) provider.run.hostedMachines.push(config);
       return set('status', 'running');
     }
@@ -79,8 +83,11 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       );
     }
     if (prior.status === 'unknown') {
-      const cause = (await provider.environment(prior.environment).platformClient()).refusal?.(prior.id);
+      const client = await provider.environment(prior.environment).platformClient();
+      // The refresh may have been another process's.
+      const [state, cause] = [await client.state(prior.id), client.refusal?.(prior.id)];
       if (cause) return warn(`${cause.code}: ${cause.message}`, cause.fix);
+      if (state !== 'unknown') return;
       return warn(
         `neither ${prior.id} nor its host ${prior.host} answers`,
         `It may still run, so it stays a member. If the host is dead, declare it lost first: quorate node remove ${prior.environment} ${prior.id} --lost`,
@@ -113,6 +120,8 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         (config.node_addresses.includes(old.address) && (await hosting.isOn(old.id, host, signal)));
       if (isHere) await hosting.logIn(old.id, host);
     }
+    const [kept] = await repairServer(environment, hosting, host, ctx);
+    if (kept && kept.kind !== 'unrecorded') throw staleNode(environment.name, kept, true);
     const { address, waits } = await addressFor(environment, config, progress);
     const id = await hosting.create({
       ...config,
@@ -131,12 +140,15 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     progress(`machine ${id} in ${config.host} ${waits ? 'waits for' : 'answers on'} ${address}`);
     return { id, address };
   },
-  update: async ({ provider, prior, config, planned, signal }) => {
-    const hosting = await hostingOf(provider.environment(prior.environment));
+  update: async ({ provider, prior, config, planned, signal, progress }) => {
+    const environment = provider.environment(prior.environment);
+    const hosting = await hostingOf(environment);
     const host = { ...config.login, address: config.host };
     await assertRenamed(hosting, prior, host, signal);
     await hosting.logIn(prior.id, host);
-    if (prior.status === 'halted' && planned.status === 'running') await hosting.start(prior.id, signal);
+    if (prior.status !== 'halted' || planned.status !== 'running') return {};
+    await repairServer(environment, hosting, host, { signal, progress });
+    await hosting.start(prior.id, signal);
     return {};
   },
   read: async ({ provider, prior }) => {
@@ -150,7 +162,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     if ((await new OpStateStore(environment.store).read()).declaredLost.includes(prior.id))
       return { status: 'stopped' };
     const needsStart = state === 'stopped' || (state === 'running' && (await client.hosting?.lacksMembers(prior.id)));
-    return { status: needsStart ? 'halted' : state };
+    return { status: needsStart || (await needsRepair(environment, prior.id)) ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress, warn }) => {
     // Its replacement has reused it, after a plan that could not foresee that.
