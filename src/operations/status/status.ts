@@ -14,6 +14,7 @@ import type { Environment } from '../../environment/index.js';
 import {
   assertCurrentStore,
   assertOwnStore,
+  examineServers,
   findSealServer,
   lastRefusal,
   observeWithSettings,
@@ -29,6 +30,7 @@ import { futureDates } from './future-dates.js';
 import { networkFindings } from './network.js';
 import { returnedProcesses } from './old-process.js';
 import { readFirewalls } from './servers.js';
+import { withServers } from './strays.js';
 import { systemAdvice } from './system-advice.js';
 
 /** The first `agent_revision` whose agents report observations. */
@@ -51,7 +53,7 @@ export async function readStatus(
 ): Promise<Status | undefined> {
   await assertOwnStore(environment);
   const isOlder = await hasOlderPolicies(environment.store);
-  const [observed, balancer, sealServer, drill, snapshots, last_refusal, authorities, firewalls, build] =
+  const [observed, balancer, sealServer, drill, snapshots, last_refusal, authorities, firewalls, servers, build] =
     await Promise.all([
       observeFully(environment, isOlder, progress),
       environment.platformClient().then((client) => client.balancer()),
@@ -61,6 +63,7 @@ export async function readStatus(
       lastRefusal(environment),
       environment.signer.authorities().catch(() => null),
       readFirewalls(environment),
+      examineServers(environment),
       deployedBy(environment.store),
     ]);
   const restoreDrill = drill && { when: drill.when, snapshot: drill.snapshot };
@@ -77,19 +80,19 @@ export async function readStatus(
     returnedProcesses(environment, observation.observed),
     networkFindings(observation, firewalls),
   ]);
-  const { problems, notes, checks } = withFindings(
-    [...ofNodes, ...badProblems(oldProcesses), ...sealedNamespaces(namespaces)],
-    {
-      environment: ofCluster.environment,
-      observation,
-      authorities,
-      unread,
-      network,
-      oldProcesses,
-      isOlder,
-      isUnobserved: isOlder || (build?.agent_revision ?? 0) < OBSERVING_REVISION,
-    },
-  );
+  const isUnobserved = isOlder || (build?.agent_revision ?? 0) < OBSERVING_REVISION;
+  const found = withFindings([...ofNodes, ...badProblems(oldProcesses), ...sealedNamespaces(namespaces)], {
+    environment: ofCluster.environment,
+    observation,
+    authorities,
+    unread,
+    network,
+    oldProcesses,
+    isOlder,
+    isUnobserved,
+  });
+  const ofServers = { environment: ofCluster.environment, observation, servers, isOlder: isUnobserved };
+  const { problems, notes, checks } = withServers(found, ofServers);
   const report = { ...ofCluster, healthy: problems.length === 0, problems, checks };
   const inEscrow = snapshots.find(({ kind, cluster_id }) => kind === 'escrow' && cluster_id === report.cluster_id);
   const escrow = inEscrow ? { when: inEscrow.taken, snapshot: inEscrow.id } : null;
