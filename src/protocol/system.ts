@@ -17,7 +17,7 @@ export const systemState = z.object({
 });
 export type SystemState = z.infer<typeof systemState>;
 
-/** The last day of free security updates, including Debian's LTS. */
+/** The last day of free security updates, including Debian's LTS. A major version stands for its minor ones. */
 const END_OF_SUPPORT: Readonly<Record<string, string>> = {
   'debian 11': '2026-08-31',
   'debian 12': '2028-06-30',
@@ -25,6 +25,10 @@ const END_OF_SUPPORT: Readonly<Record<string, string>> = {
   'ubuntu 22.04': '2027-04-30',
   'ubuntu 24.04': '2029-04-30',
   'ubuntu 26.04': '2031-04-30',
+  'rhel 9': '2032-05-31',
+  'almalinux 9': '2032-05-31',
+  'rocky 9': '2032-05-31',
+  'amzn 2023': '2029-06-30',
   'Node.js 24': '2028-04-30',
 };
 
@@ -35,7 +39,7 @@ export function endsOfSupport({ name, runtime }: SystemState) {
     { part: 'runtime', name: `Node.js ${Number.parseInt(runtime, 10)}` },
   ] as const;
   return parts.flatMap((one) => {
-    const end = END_OF_SUPPORT[one.name];
+    const end = END_OF_SUPPORT[one.name] ?? END_OF_SUPPORT[one.name.replace(/\..*/, '')];
     return end === undefined ? [] : { ...one, end };
   });
 }

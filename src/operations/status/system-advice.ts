@@ -16,13 +16,20 @@ export function systemAdvice(environment: string, nodes: readonly Node[], now: n
   });
 }
 
+function upgradeCommand(system: string): string {
+  // Amazon Linux stays on the packages of its image unless it is told otherwise.
+  if (system.startsWith('amzn ')) return 'dnf -y upgrade --releasever=latest';
+  const hasDnf = /^(rhel|almalinux|rocky|centos|ol|fedora) /.test(system);
+  return hasDnf ? 'dnf -y upgrade' : 'apt-get update && apt-get -y upgrade';
+}
+
 function adviceFor(environment: string, { system, address }: Node, now: number): Problem[] {
   if (!system) return [];
   const replace = `\`npx quorate upgrade ${environment} --base\`, then \`${deployCommand(environment)}\``;
   const fixes = hasPortBlock(address)
     ? {
         reboot: `Run \`quorate reboot ${environment} --if-needed\`.`,
-        packages: `Run \`quorate reboot ${environment} --if-needed --run 'apt-get update && apt-get -y upgrade'\`.`,
+        packages: `Run \`quorate reboot ${environment} --if-needed --run '${upgradeCommand(system.name)}'\`.`,
         system: 'Upgrade or replace the servers, one at a time.',
       }
     : {

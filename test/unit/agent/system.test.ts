@@ -37,3 +37,14 @@ test("a system's files become advice", async () => {
   write('run/systemd/container');
   expect(read().reboot_pending).toBe(false);
 });
+
+test.each([
+  ['rhel 9.6', '2032-05-31'],
+  ['amzn 2023', '2029-06-30'],
+])('%s is patched with dnf, until %s', (name, end) => {
+  const system = { name, runtime: '99', packages_of: '2027-01-01', reboot_pending: false };
+  expect(systemAdvice('prod', [{ id: 'a', address: '10.0.0.1:8210', system }], Date.parse(end))).toMatchObject([
+    { fix: expect.stringContaining("--run 'dnf -y upgrade") },
+    { message: `${name} gets no security updates after ${end} on a` },
+  ]);
+});
