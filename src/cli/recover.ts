@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { readCluster } from '../operations/job/run.js';
+import { earlierNodesJob } from '../operations/recover/earlier-nodes.js';
 import { finishRecoveryJob } from '../operations/recover/finish.js';
 import { quorumLoss, recoverQuorumJob } from '../operations/recover/quorum.js';
 import { startRecoveryJob } from '../operations/recover/start.js';
@@ -86,6 +87,7 @@ interface QuorumOptions extends DayTwoOptions {
   readonly lost: readonly string[];
   readonly yes: boolean;
   readonly acceptLoss: boolean;
+  readonly earlierNodes: boolean;
 }
 
 /** `quorate recover quorum ENV` */
@@ -96,10 +98,12 @@ function quorumCommand(io: CommandIO): Command {
     )
     .summary('recover from a lost quorum')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', [])
+    .option('--earlier-nodes', 'after all servers were reverted: continue with the nodes that they had then', false)
     .option('--yes', 'do not ask for the name of the environment', false)
     .option('--accept-loss', 'do not ask for the name of the survivor either', false);
-  return dayTwoOptions(command).action((name: string, options: QuorumOptions) =>
-    runDayTwo(io, name, options, {
+  return dayTwoOptions(command).action((name: string, options: QuorumOptions) => {
+    if (options.earlierNodes) return recoverEarlierNodes(io, name, options);
+    return runDayTwo(io, name, options, {
       kind: 'recover-quorum',
       // Ask while the lock is held: nobody else can change the cluster between the question and the recovery.
       prepare: () => async (context, interrupted) => {
@@ -109,8 +113,21 @@ function quorumCommand(io: CommandIO): Command {
       },
       render: ({ node, recovery_ms }) =>
         `${node} is the only voter and accepts writes${recovery_ms === null ? '' : `, after ${seconds(recovery_ms)}`}; continue with: ${deployCommand(name)}`,
-    }),
-  );
+    });
+  });
+}
+
+function recoverEarlierNodes(io: CommandIO, name: string, options: QuorumOptions): Promise<void> {
+  return runDayTwo(io, name, options, {
+    kind: 'recover-earlier-nodes',
+    prepare: (environment) => async (context, interrupted) => {
+      const job = await earlierNodesJob(environment, options.lost)(context, interrupted);
+      if (!options.yes && !options.plan) await confirm(io, name, `the return of ${name} to its earlier nodes`);
+      return job;
+    },
+    render: ({ nodes }) =>
+      `${nodes.join(', ')} are the members again. To stay on their version, put it back into the stack; then continue with: ${deployCommand(name)}`,
+  });
 }
 
 async function askTwice(

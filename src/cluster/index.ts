@@ -51,7 +51,7 @@ export {
 } from './observe/plan-context.js';
 export { OpStateStore } from './op-state-store.js';
 export { deletePause, readPause, writePause } from './pause-store.js';
-export { heardStates, keysFromStore, keysOf } from './peer-seal/give.js';
+export { changePeerSeal, heardStates, keysFromStore, keysOf } from './peer-seal/give.js';
 export {
   adoptPeerSeal,
   type PeerSealOrigin,

@@ -7,6 +7,7 @@ import {
   assertOwnStore,
   leavePlanningAccess,
   updateMonitoring,
+  withRefusal,
 } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import {
@@ -64,7 +65,7 @@ export async function operate<T>(
     return result;
   } catch (thrown) {
     // Interrupted work throws an arbitrary error. If the lock was lost, its reason is the real one.
-    const error: unknown = lock.lost.aborted ? lock.lost.reason : thrown;
+    const error: unknown = lock.lost.aborted ? lock.lost.reason : await withRefusal(environment, thrown);
     await journal.record({ step: WHOLE, state: 'failed', result: resultOf(error) }).catch(() => undefined);
     throw error;
   } finally {

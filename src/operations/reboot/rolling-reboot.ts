@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Convergence, drainWithdrawn, nodeOf, type PlanContext } from '../../cluster/index.js';
 import type { ServerSystem } from '../../drivers/index.js';
 import type { Environment } from '../../environment/index.js';
+import { maskSecrets } from '../../lib/index.js';
 import type { Hosting } from '../../platforms/index.js';
 import { type CanaryRecord, reportCanary } from '../../rollout-report/index.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
@@ -62,7 +63,9 @@ export class RollingReboot {
       if (leads) add({ type: 'step-down', node }, 'its server is next', (ctx) => this.#vacate(ctx, node));
       add({ type: 'withdraw', node }, `clients move from ${server} to the others`, (ctx) => this.#drain(ctx, node));
       if (command !== null && !ran)
-        add({ type: 'run-on-server', server }, 'as root', (ctx) => this.#run(ctx, target, command));
+        add({ type: 'run-on-server', server }, `as root: ${maskSecrets(command)}`, (ctx) =>
+          this.#run(ctx, target, command),
+        );
     }
     const condition = ifNeeded ? 'if an update waits for it' : 'the other voters keep the quorum';
     const reason = boot === null ? condition : 'unless the interrupted run has done it';

@@ -41,6 +41,7 @@ import { isKnownAs, isUnknown } from '../protocol/index.js';
 import { replaceRolling } from '../rolling-replacement.js';
 import { warnOfSealThreshold } from '../seal-threshold.js';
 import { refuseSettings } from '../settings-plan.js';
+import { reinstatedSince } from '../stale-nodes.js';
 import { warnOfMovedReads } from '../standby-reads.js';
 import { refuseProtected } from '../stop-guard.js';
 import { checkStrictness } from '../strictness.js';
@@ -100,6 +101,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       // After `adopt --leave` the nodes have no cluster, and nothing to protect.
       ...(awaitsTakeover(observed.observation.observed) && { cluster_id: '', deletion_protection: false }),
       ...restoredSince(prior, observed.spec, observed.observation),
+      ...reinstatedSince(prior, observed.observation),
       ...restoredFromEscrow(prior, observed.spec, observed.observation),
       converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,
       stranded_snapshots: stranded.length > 0 ? [...stranded] : null,

@@ -45,6 +45,7 @@ const WORDS: Words = {
   wait: ({ until, nodes }) => ['wait for', until.replaceAll('-', ' '), ...nodes].join(' '),
 
   'declare-lost': ({ node }) => `declare ${node} lost`,
+  reinstate: ({ nodes }) => `make ${nodes.join(', ')} the members again`,
   wipe: ({ nodes }) => `wipe ${nodes.join(', ')}`,
   'let-join': ({ node }) => `let ${node} join`,
   'let-others-join': () => 'let the others join',
