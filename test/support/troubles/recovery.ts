@@ -20,8 +20,10 @@ export interface Fault {
 /**
  * Causes the fault, and follows the advice of `status` until there are three voters and every server serves clients.
  * Fails if `status` says healthy after a server has shut the client out for a minute.
+ *
+ * @returns a line for each piece of advice that was followed
  */
-export async function recoverFrom(team: Team, { cause, reported, byHand = [] }: Fault): Promise<void> {
+export async function recoverFrom(team: Team, { cause, reported, byHand = [] }: Fault): Promise<string[]> {
   const client = new OutsideClient(await team.readOfSecret());
   const operator = watchedBy(client, team);
   const followed: string[] = [];
@@ -49,6 +51,7 @@ export async function recoverFrom(team: Team, { cause, reported, byHand = [] }: 
   if (!reported) expect(followed, 'the advice that was needed').toEqual([]);
   await team.expectHealthy();
   await team.expectSecret();
+  return followed;
 }
 
 /** The team's operator, each of whose reports is compared with what the client has seen. */

@@ -11,6 +11,12 @@ export const PATIENCE_MS = 300_000;
 /** A trouble that needs more commands is not repaired by them. */
 const MOST_COMMANDS = 3;
 
+/** By command, the flags that stand for the answers of a person at a terminal. */
+const CONSENT: Readonly<Record<string, readonly string[]>> = {
+  deploy: ['--auto-approve'],
+  recover: ['--yes', '--accept-loss'],
+};
+
 export type Operator = Pick<Lab, 'status' | 'quorate'>;
 
 /** Advice that is not a command of Quorate, and how the operator follows it. */
@@ -65,8 +71,7 @@ export async function followStatus(
     const command = commandIn(problems);
     if (command === undefined) return;
     expect(printed.length, [...printed, JSON.stringify(problems)].join('\n')).toBeLessThan(MOST_COMMANDS);
-    // The flag stands for the "yes" of a person at a terminal.
-    const outcome = await operator.quorate(command[0] === 'deploy' ? [...command, '--auto-approve'] : command);
+    const outcome = await operator.quorate([...command, ...(CONSENT[command[0] ?? ''] ?? [])]);
     const failure = outcome.exitCode === 0 ? '' : ` (failed: ${outcome.stderr.slice(-600)})`;
     onTyped(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}${failure}`);
     printed.push(outcome.text);
