@@ -33,7 +33,15 @@ export {
   validName,
 } from './project.js';
 export { enrolSealServer, findSealServer, prepareSealServer, sealTokenFor } from './seal-server.js';
-export { examineServerOf, examineServers, staleIn, staleNode, withRefusal } from './server-findings.js';
+export {
+  earlierNodesIn,
+  examineServerOf,
+  examineServers,
+  staleIn,
+  staleNode,
+  unclearNodes,
+  withRefusal,
+} from './server-findings.js';
 export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
 export {

@@ -1,4 +1,5 @@
 // What existing servers have that the store does not expect, and what that means for the operator.
+import type { Observed } from '../cluster/index.js';
 import { MachineRegistry, type ServerFindings, type Stray } from '../platforms/index.js';
 import { deployCommand, hasPortBlock, QuorateError, servicesLayout } from '../schema/index.js';
 import type { Environment } from './environment.js';
@@ -33,6 +34,17 @@ export async function examineServers(environment: Environment): Promise<ServerFi
 /** The strays that a deploy deletes once the cluster has a leader. */
 export function staleIn({ strays }: Pick<ServerFindings, 'strays'>): Stray[] {
   return strays.filter(({ kind }) => kind !== 'misplaced');
+}
+
+/** The replaced nodes that are on their servers again, with their data. */
+export function earlierNodesIn(servers: readonly ServerFindings[]): Stray[] {
+  return servers.flatMap(({ strays }) => strays).filter(({ kind, hasData }) => kind === 'earlier' && hasData);
+}
+
+/** The current nodes that do not answer, and may have data (law 9). */
+export function unclearNodes({ nodes, opState }: Observed): string[] {
+  const silent = nodes.filter(({ machine, report }) => machine !== 'gone' && report === null);
+  return silent.map(({ id }) => id).filter((id) => !opState.declaredLost.includes(id));
 }
 
 /** The error for a stale node. @param isKept whether the cluster has no leader, so that its data may be needed */

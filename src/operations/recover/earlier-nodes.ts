@@ -11,9 +11,9 @@ import {
   type StepContext,
   votingOf,
 } from '../../cluster/index.js';
-import { type Environment, examineServers } from '../../environment/index.js';
+import { type Environment, earlierNodesIn, examineServers, unclearNodes } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { MachineRegistry, type ServerFindings, type Stray } from '../../platforms/index.js';
+import { MachineRegistry, type Stray } from '../../platforms/index.js';
 import { deployCommand, hostPortOf, QuorateError } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 
@@ -25,17 +25,6 @@ export interface Reinstated {
 }
 
 type Node = Pick<Stray, 'id' | 'address'>;
-
-/** The replaced nodes that are on their servers again, with their data. */
-export function earlierNodesIn(servers: readonly ServerFindings[]): Stray[] {
-  return servers.flatMap(({ strays }) => strays).filter(({ kind, hasData }) => kind === 'earlier' && hasData);
-}
-
-/** The current nodes that do not answer, and may have data (law 9). */
-export function unclearNodes({ nodes, opState }: Observed): string[] {
-  const silent = nodes.filter(({ machine, report }) => machine !== 'gone' && report === null);
-  return silent.map(({ id }) => id).filter((id) => !opState.declaredLost.includes(id));
-}
 
 /**
  * Records the earlier nodes as the members, and starts them. They are in no Terraform state, so the next deploy replaces

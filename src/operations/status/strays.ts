@@ -1,9 +1,8 @@
 // The problems that only a look at the servers themselves shows.
 import { list, type Observation, type Observed } from '../../cluster/index.js';
-import { staleIn, staleNode } from '../../environment/index.js';
+import { earlierNodesIn, staleIn, staleNode, unclearNodes } from '../../environment/index.js';
 import type { ServerFindings, Stray } from '../../platforms/index.js';
 import { deployCommand, type Problem } from '../../schema/index.js';
-import { earlierNodesIn, unclearNodes } from '../recover/earlier-nodes.js';
 
 interface Context {
   readonly environment: string;

@@ -70,8 +70,8 @@ describe.runIf(HAS_RIG)('the advice of status leads back to three voters', { tim
       await requirePassword(team.rig, server, 'not typed');
       await expectCause('QRT-HOST-SUDO', ['status'], ['diff', '--details'], ['deploy', '--auto-approve']);
     };
-    const follow = ([, rule]: RegExpExecArray) => team.run(server, `echo '${rule}' > /etc/sudoers.d/zz-deploy`);
-    const byHand = [{ advice: /`(\S+ ALL=.*?)` in \/etc\/sudoers.d/, follow }];
+    const follow = ([, rule]: RegExpExecArray) => team.run(server, `echo 'admin ${rule}' > /etc/sudoers.d/zz-deploy`);
+    const byHand = [{ advice: /`\S+ (ALL=.*?)` in \/etc\/sudoers.d/, follow }];
     await recoverFrom(team, { cause, reported: names('QRT-HOST-SUDO', server.address), byHand });
   });
 
