@@ -61,7 +61,7 @@ export class ServerSystem {
     const child = this.shell.spawn(`command=$(cat)
 printf '%s runs as root: %s\\n' "\${SUDO_USER:-root}" ${quotedWord(maskSecrets(command))} | logger -t quorate -p authpriv.notice || true
 export DEBIAN_FRONTEND=noninteractive
-{ code=0; (${lockOn(LOCK, EARLIER_SECONDS)}
+{ code=0; ( ${lockOn(LOCK, EARLIER_SECONDS)}
 sh -c "$command" 9<&-; exit $?) || code=$?; printf '\\n${EXITED} %s\\n' $code; } < /dev/null 2>&1 | { cat || cat > /dev/null; } 2> /dev/null`);
     child.stdin.end(command);
     child.stderr.resume();
