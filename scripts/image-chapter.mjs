@@ -20,6 +20,7 @@ const PURPOSES = [
   [/trial(\.cjs|\.sh)?$/, 'the upgrade trial on an isolated copy, before the node joins'],
   [/agent\/[^/]+\.cjs$/, 'a library that the agent loads when it needs it'],
   [/verbs$/, 'all that the agent may have done as root'],
+  [/\/connections$/, 'holds clients while leadership moves, and resets idle connections'],
   [/\/ready$/, 'the health check of keepalived, where the cluster has a virtual IP address'],
   [/engine\.hcl\.hbs$/, 'template of the engine’s configuration'],
   [/manifest\.json$/, 'what the image is'],

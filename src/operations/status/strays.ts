@@ -1,8 +1,17 @@
 // The problems that only a look at the servers themselves shows.
-import { list, type Observation, type Observed } from '../../cluster/index.js';
+import {
+  type Check,
+  checkOf,
+  list,
+  type Observation,
+  type Observed,
+  observedWith,
+  unknown,
+} from '../../cluster/index.js';
 import { earlierNodesIn, staleIn, staleNode, unclearNodes } from '../../environment/index.js';
 import type { ServerFindings, Stray } from '../../platforms/index.js';
-import { deployCommand, type Problem } from '../../schema/index.js';
+import { deployCommand, hasPortBlock, type Problem } from '../../schema/index.js';
+import { asNote } from './findings.js';
 
 interface Context {
   readonly environment: string;
@@ -15,18 +24,35 @@ interface Context {
 interface Report {
   readonly problems: Problem[];
   readonly notes: readonly string[];
+  readonly checks: readonly Check[];
 }
 
 /** Adds stale nodes and misowned files to a report. On the cluster of an earlier release they change no exit code. */
-export function withServers<R extends Report>(known: R, { environment, observation, servers, isOlder }: Context): R {
+export function withServers(known: Report, { environment, observation, servers, isOlder }: Context): Report {
   const risks = servers.flatMap(({ host, risks }) =>
     risks.map(({ problem, fix }) => `QRT-HOST-FIREWALL: on ${host.address}, ${problem}. ${fix}`),
   );
   const misowned = servers.flatMap((server) => server.misowned.map((id) => misownedFiles(environment, server, id)));
   const problems = [...misowned, ...withStale(known.problems, environment, observation.observed, servers)];
-  if (!isOlder || known.problems.length > 0) return { ...known, problems, notes: [...known.notes, ...risks] };
-  const asNotes = problems.map(({ code, message, fix }) => `${code}: ${message}. ${fix}`);
-  return { ...known, problems: [], notes: [...known.notes, ...risks, ...asNotes] };
+  const checks = [
+    ...known.checks,
+    ...serverCheck(
+      observation,
+      servers,
+      problems.filter((one) => !known.problems.includes(one)),
+    ),
+  ];
+  const notes = [...known.notes, ...risks];
+  if (!isOlder || known.problems.length > 0) return { problems, notes, checks };
+  return { problems: [], notes: [...notes, ...problems.map(asNote)], checks };
+}
+
+/** Empty unless nodes share their servers' addresses. */
+function serverCheck({ nodes }: Observation, servers: readonly ServerFindings[], found: readonly Problem[]): Check[] {
+  const hosts = nodes.flatMap(({ machine }) => (hasPortBlock(machine.address) ? (machine.host ?? []) : []));
+  const unexamined = hosts.filter((address) => servers.every(({ host }) => host.address !== address));
+  const findings = [...observedWith(found), ...unexamined.map((address) => unknown(`${address} was not examined`))];
+  return hosts.length === 0 ? [] : [checkOf('servers', findings)];
 }
 
 function withStale(

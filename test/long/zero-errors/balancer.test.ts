@@ -70,7 +70,7 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
 
   /** Expects that no request of any client fails during the work, and that a history of requests is linearizable. */
   async function expectNoFailure(name: string, work: () => Promise<unknown>): Promise<void> {
-    const recording = new Recording({ ...tcp, address: tcp.addresses[0] ?? '' });
+    const recording = new Recording({ ...tcp, address: tcp.addresses[0] ?? '', timeoutMs: 30_000 });
     const both = { ...tcp, addresses: [...http.addresses, ...tcp.addresses] };
     const overTcp = await withStrictClients(
       tcp,
@@ -122,7 +122,7 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
 
   test('lose no write in bare step-downs once the balancer leads redirects to the agents', async () => {
     team.edit(/(?<=apiAddress: '.*):8200/g, ':8205');
-    await team.deploy();
+    await team.deployed(team.servers, 'openbao@2.7.2');
     expect(await lostInBareStepDowns()).toEqual([]);
     expect((await team.quorate('doctor')).text).not.toContain('a second redirect');
   });

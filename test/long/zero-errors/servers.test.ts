@@ -24,10 +24,10 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of one server', { timeout: 900_000 },
   let target: Target;
 
   beforeAll(async () => {
-    [{ rented, servers }, stock] = (await Promise.all([
-      RentedServers.start('nspawn', ['one', 'two', 'three']),
-      StockClients.install(),
-    ])) as [{ rented: RentedServers; servers: typeof servers }, StockClients];
+    const starting = RentedServers.start('nspawn', ['one', 'two', 'three']);
+    stock = await StockClients.install();
+    ({ rented } = await starting);
+    servers = (await starting).servers as [Server, ...Server[]];
     rented.declare(servers, OLD, { peers: {}, options: OPTIONS });
     await rented.lab.deploy();
     const { address } = servers[0];

@@ -39,6 +39,8 @@ export interface Endpoint {
   readonly address: string;
   readonly ca: string;
   readonly token: string;
+  /** @default 5 s */
+  readonly timeoutMs?: number;
 }
 
 /** Clients that read, write and compare-and-set a few new keys with unique values, until they are stopped. */
@@ -107,13 +109,13 @@ export class Recording {
     { key, kind, value, expect }: Pick<Request, 'key' | 'kind' | 'value' | 'expect'>,
     agent: Agent | false = false,
   ) {
-    const { ca, token } = this.endpoint;
+    const { ca, token, timeoutMs = TIMEOUT_MS } = this.endpoint;
     const body = kind === 'read' ? null : { data: { value }, ...(kind === 'cas' && { options: { cas: expect } }) };
     const request = {
       method: body ? 'POST' : 'GET',
       body: body && JSON.stringify(body),
       headers: { 'x-vault-token': token },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+      signal: AbortSignal.timeout(timeoutMs),
       agent,
       ca,
     };
