@@ -55,6 +55,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   'openbao-rollouts': [
     ['long/rollout-faults/losses', 'openbao', 'peers'],
     ['long/rollouts/rollback', 'openbao', 'peers'],
+    ['long/zero-errors/servers', 'openbao'],
   ],
   packages: [['e2e/hcl']],
   parts: [
@@ -87,7 +88,6 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['integration/upgrade', 'vault2'],
     ['long/shares/shamir', 'vault2'],
   ],
-  'zero-errors': [['long/zero-errors/servers', 'openbao']],
 };
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */
