@@ -14,11 +14,13 @@ export type Firewalls = ReadonlyMap<string, Firewall | string>;
 
 /** Runs alongside the observation, and so adds no time to it. */
 export async function readFirewalls(environment: Environment): Promise<Firewalls> {
-  const machines = await new MachineRegistry(environment.store).all().catch(() => []);
   const found = new Map<string, Firewall | string>();
+  const client = await environment.platformClient();
+  // A lab keeps the disks of its machines where the registry would be.
+  if (!client.hosting) return found;
+  const machines = await new MachineRegistry(environment.store).all().catch(() => []);
   const read = async ({ id, address, host, released }: (typeof machines)[number]) => {
     if (host === undefined || released || !hasPortBlock(address)) return;
-    const client = await environment.platformClient();
     // This shares the observation's login, so that a silent server or a rejected login is not tried twice.
     if ((await client.state(id)) !== 'running' || client.refusal?.(id)) return;
     const way = { project: dirname(environment.paths.root), signal: AbortSignal.timeout(ANSWER_MS) };
