@@ -52,7 +52,7 @@ export async function whileHolding<T, C extends StepContext>(context: C, move: M
   const prepared = await Promise.all(machines.map((machine) => prepare(context, machine, move.others !== undefined)));
   const holders = prepared.filter((holder) => holder !== null);
   if (holders.length === 0) return await (await move.prepare(context))();
-  const relayed = holders.some(({ machine }) => !hasPortBlock(machine.address)) ? viaAgents(context, machines) : null;
+  const relayed = holders.some(({ machine }) => !hasPortBlock(machine.address)) ? viaAgents(context, holders) : null;
   const unheld = relayed ? { ...context, access: { ...context.access, logins: relayed } } : context;
   const holds = holders.map((holder) => new Hold(context, holder));
   try {
@@ -76,6 +76,7 @@ export async function whileHolding<T, C extends StepContext>(context: C, move: M
 async function prepare(context: StepContext, machine: MachineView, shared: boolean): Promise<Holder | null> {
   try {
     const agent = await context.access.platform.agent(machine.id);
+    if (!hasPortBlock(machine.address) && !agent.dialEngine) return null;
     return (await agent.prepareHold(shared)) ? { machine, agent } : null;
   } catch (error) {
     reportUnheld(context, machine.id, error);
@@ -88,11 +89,10 @@ function reportUnheld({ progress }: StepContext, id: string, error: unknown): vo
 }
 
 /** A node with an address of its own cannot tell operators from clients, and holds both. */
-function viaAgents({ access }: StepContext, machines: readonly MachineView[]) {
-  return access.logins.through(async (address) => {
-    const machine = machines.find((one) => one.address === address);
-    return (machine && (await access.platform.agent(machine.id)).dialEngine) ?? undefined;
-  });
+function viaAgents({ access }: StepContext, holders: readonly Holder[]) {
+  return access.logins.through(
+    async (address) => holders.find(({ machine }) => machine.address === address)?.agent.dialEngine ?? undefined,
+  );
 }
 
 /** The hold of one node. It is renewed until it is released, so it ends by itself if this process is killed. */

@@ -84,12 +84,13 @@ export class NspawnDriver implements MachineDriver {
   }
 
   channel(record: MachineRecord): AgentChannel {
+    const targetOf = async () => {
+      const [{ privateKey }, hostKey] = await Promise.all([this.#operator(record.environment), hostKeyOf(record)]);
+      return { host: record.address, user: MACHINE_USERS.operator, privateKey, hostKey };
+    };
     return {
-      request: async (request) => {
-        const [{ privateKey }, hostKey] = await Promise.all([this.#operator(record.environment), hostKeyOf(record)]);
-        const target = { host: record.address, user: MACHINE_USERS.operator, privateKey, hostKey };
-        return await this.#pool.channel(target, record.socket).request(request);
-      },
+      request: async (request) => await this.#pool.channel(await targetOf(), record.socket).request(request),
+      relay: async (to) => await this.#pool.engine(await targetOf(), record.socket, to),
     };
   }
 

@@ -25,7 +25,13 @@ export function isolation(scenario: Scenario): void {
   test.each([
     ["the engine cannot read the agent's configuration", ENGINE, AGENT, '-r', "-path '*/config/*'"],
     ["the agent cannot read the engine's data", AGENT, ENGINE, '-r', "-name '*.db'"],
-    ['the agent cannot change the image', AGENT, ROOT, '-w', "! -path './home/*' ! -path '*/keys/*' ! -name aside"],
+    [
+      'the agent cannot change the image',
+      AGENT,
+      ROOT,
+      '-w',
+      "! -path './home/*' ! -path '*/keys/*' ! -name aside ! -name engine.stops",
+    ],
     ["other users cannot read the node's files", NOBODY, AGENT, '-r', "-path './home/*'"],
     ['other users cannot read the seal keys', NOBODY, AGENT, '-r', "-path '*/keys/*'"],
   ])('%s', async (_, denied, allowed, access, files) => {

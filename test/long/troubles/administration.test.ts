@@ -134,11 +134,11 @@ describe.runIf(HAS_RIG)('the advice of status leads back to three voters', { tim
     await team.run(server, `systemd-run --uid=nobody --unit=locks sh -c '${hold.replaceAll('$', '$$$$')}'`);
     await expect.poll(() => team.run(server, 'flock -n /var/lib true || echo held')).toBe('held');
     await team.run(server, `sh ${DATA}/*/filter`);
-    const { text } = await team.quorate('reboot', server.address, '--if-needed', '--run', 'echo patched');
-    expect(text).toMatch(/as root: echo patched.*needs no reboot/s);
+    const command = 'echo patched; setpriv --reuid=65534 cat /run/quorate-command.lock || true';
+    const { text } = await team.quorate('reboot', server.address, '--if-needed', '--run', command);
+    expect(text).toMatch(/as root: echo patched.*Permission denied.*needs no reboot/s);
     expect(await team.run(server, 'journalctl -t quorate -o cat')).toContain('admin runs as root: echo patched');
-    const opened = 'for file in /run/quorate-*.lock; do setpriv --reuid=65534 cat $file 2>&1; done; true';
-    expect((await team.run(server, opened)).match(/Permission denied/g)).toHaveLength(2);
+    expect(await team.run(server, "find /run -maxdepth 1 -name 'quorate-*.lock'")).toBe('');
     await observeStatus(team.lab, 'the cluster is healthy', ({ healthy }) => healthy);
   });
 });
