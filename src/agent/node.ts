@@ -106,6 +106,11 @@ export function isFitForTraffic({ memory, faults }: Node, code: number | null): 
   return admitted && !follows && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
 }
 
+/** Whether the node is admitted, or was until it was withdrawn, as a deploy does before it restarts the engine. */
+export function wasAdmitted({ memory, closesConnections }: Pick<Node, 'memory' | 'closesConnections'>): boolean {
+  return memory.get().admitted || closesConnections === true;
+}
+
 /**
  * Whether the engine may run: the node was not told to leave, is not halted while another node is recovered, and does
  * not wait for the keys of its peer seal.

@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 6: f6808f10ec364535a0aa2162e09d8b9876fc9d34300f45f27822c0cbdf38db9e"`,
+    `"revision 6: 09db9ff87834b5361e91d20ee423733d45523b596492d7f1c0f4c7dccbc43657"`,
   );
 });
 

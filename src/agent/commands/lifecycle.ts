@@ -46,6 +46,7 @@ export async function leave(node: Node): Promise<void> {
  * Stops the engine, wipes its data and starts it again, empty and with a closed listener, so that it can join again.
  */
 export async function wipe(node: Node): Promise<void> {
+  node.closesConnections = false;
   node.memory.update({ admitted: false, follows: false, left: false, listener: 'closed', recovery: 'off' });
   removeDurably(node.home.recoveryFlag);
   await node.supervisor.wipe();

@@ -1,14 +1,14 @@
 import { HANDOVER_MS, ResponsiveTime } from '../../engine/responsive-time.js';
-import { briefly, type Node, slownessAt } from '../node.js';
+import { briefly, type Node, slownessAt, wasAdmitted } from '../node.js';
 
 /**
  * Restarts the engine, and kills a leader that is blocked in its shutdown. Vault waits for its open requests then, while
  * it serves nobody and no other node is elected.
  */
 export async function restartEngine(node: Node): Promise<void> {
-  const { supervisor, memory, log } = node;
+  const { supervisor, log } = node;
   const { pid } = supervisor;
-  if (pid === null || !memory.get().admitted) return await supervisor.restart();
+  if (pid === null || !wasAdmitted(node)) return await supervisor.restart();
   // A dedicated connection: the engine accepts no new ones once it shuts down.
   const engine = node.engine.asMember();
   try {

@@ -155,6 +155,10 @@ describe('a node with a peer seal', () => {
     await restart(b);
     expect(calls).toContain('restart');
     await expect(restart(a)).rejects.toMatchObject({ code: 'QRT-SEAL-KEY-ALONE' });
+    // A deploy withdraws the node first.
+    a.memory.update({ admitted: false });
+    a.closesConnections = true;
+    await expect(restart(a)).rejects.toMatchObject({ code: 'QRT-SEAL-KEY-ALONE' });
     await takeKeys(a, keysFor([a], 3));
     await expect(restart(a)).resolves.toBeUndefined();
   });
