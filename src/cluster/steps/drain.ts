@@ -14,6 +14,8 @@ const POLL_MS = 200;
 const HEALTH_CHECKS_MS = 5_000;
 /** Time for a restarted engine to unseal itself and to reach the leader. */
 const RETURN_MS = 15_000;
+/** For one attempt: the node refuses its clients until a write has succeeded. */
+const WRITE_MS = 1_000;
 
 /**
  * Waits until withdrawn nodes have no connections: busy ones end after their next response, and idle ones are reset. Skips
@@ -62,10 +64,10 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
   }
 }
 
-async function awaitWrite({ access, signal }: StepContext, address: string): Promise<void> {
+async function awaitWrite({ access, spec, signal }: StepContext, address: string): Promise<void> {
   const engine = await access.logins.connect('operator', address);
   const write = () =>
-    engine.writeThrough({ signal }).then(
+    engine.writeThrough({ deadlineMs: WRITE_MS * slownessOf(spec.settings), signal }).then(
       () => true,
       () => undefined,
     );
