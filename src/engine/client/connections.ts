@@ -132,6 +132,8 @@ function openUntilRead(stream: Duplex): Duplex {
   if (stream instanceof Socket) return stream;
   const kept = new Duplex({
     autoDestroy: false,
+    // TLS inherits this. A half-open connection would stay in the pool, and its next request would get no answer.
+    allowHalfOpen: false,
     read: () => void stream.resume(),
     write: (part, _, done) => (stream.writable ? void stream.write(part, done) : done()),
     final: (done) => {
