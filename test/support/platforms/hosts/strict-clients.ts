@@ -6,6 +6,7 @@ import { Agent, request } from 'node:https';
 import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createSecureContext, type SecureContext } from 'node:tls';
 
 const TIMEOUT_MS = 30_000;
 /** A large body is sent slowly, so that most moments fall into the middle of a request. */
@@ -46,13 +47,17 @@ const HABITS: readonly Habit[] = (['HTTP/1.1', 'HTTP/2'] as const).flatMap((prot
  * over the addresses.
  *
  * @param pauseMs between a client's requests
+ * @param bodies without large ones there are six clients, which leave the servers mostly idle
  */
 export async function withStrictClients<T>(
   { addresses, ...login }: Target,
   work: () => Promise<T>,
   pauseMs = 50,
+  bodies: readonly Habit['body'][] = ['small', 'large'],
 ): Promise<Outcome & { readonly result: T }> {
-  const clients = HABITS.map((habit, index) => new Client(addresses[index % addresses.length] ?? '', login, habit));
+  const isIdle = ({ connection }: Habit) => Number(connection === 'idle');
+  const habits = HABITS.filter(({ body }) => bodies.includes(body)).sort((a, b) => isIdle(a) - isIdle(b));
+  const clients = habits.map((habit, index) => new Client(addresses[index % addresses.length] ?? '', login, habit));
   await Promise.all(clients.map((client) => client.send()));
   let isWorking = true;
   const working = work().finally(() => {
@@ -84,7 +89,9 @@ class Client implements Outcome {
   readonly failures: string[] = [];
   slowestMs = 0;
   readonly #agent: Agent;
-  readonly #content: Buffer;
+  readonly #secureContext: SecureContext;
+  readonly #json: string;
+  readonly #expected: RegExp;
   #session: ClientHttp2Session | undefined;
 
   constructor(
@@ -92,8 +99,12 @@ class Client implements Outcome {
     private readonly login: Omit<Target, 'addresses'>,
     readonly habit: Habit,
   ) {
-    this.#agent = new Agent({ ca: login.ca, keepAlive: habit.connection !== 'new' });
-    this.#content = randomBytes(habit.body === 'large' ? LARGE.bytes : 16);
+    this.#secureContext = createSecureContext({ ca: login.ca });
+    this.#agent = new Agent({ secureContext: this.#secureContext, keepAlive: habit.connection !== 'new' });
+    const content = randomBytes(habit.body === 'large' ? LARGE.bytes : 16);
+    this.#json = JSON.stringify({ input: content.toString('base64') });
+    this.#expected =
+      habit.body === 'large' ? new RegExp(`^200 .*${createHash('sha256').update(content).digest('hex')}`) : /^204 /;
   }
 
   /** A small body is stored. A large one is only hashed by the leader, so that the cluster does not grow. */
@@ -101,17 +112,13 @@ class Client implements Outcome {
     const { protocol, connection, body } = this.habit;
     const isLarge = body === 'large';
     const path = isLarge ? '/v1/sys/tools/hash' : '/v1/cubbyhole/strict';
-    const json = JSON.stringify({ input: this.#content.toString('base64') });
-    const expected = isLarge
-      ? new RegExp(`^200 .*${createHash('sha256').update(this.#content).digest('hex')}`)
-      : /^204 /;
     const began = performance.now();
-    const sent = protocol === 'HTTP/2' ? this.#overHttp2(path, json) : this.#overHttp1(path, json);
+    const sent = protocol === 'HTTP/2' ? this.#overHttp2(path, this.#json) : this.#overHttp1(path, this.#json);
     const answer = await sent.catch(String);
     this.requests += 1;
     const pauses = isLarge ? LARGE.pieces * LARGE.pauseMs : 0;
     this.slowestMs = Math.max(this.slowestMs, performance.now() - began - pauses);
-    if (expected.test(answer)) return;
+    if (this.#expected.test(answer)) return;
     const time = new Date().toISOString().slice(11, 23);
     this.failures.push(`${time} ${this.address} ${protocol} ${connection} ${body}: ${answer.slice(0, 120).trim()}`);
   }
@@ -132,17 +139,18 @@ class Client implements Outcome {
   /** Node.js closes a session when it receives GOAWAY. */
   async #overHttp2(path: string, json: string): Promise<string> {
     if (this.#session === undefined || this.#session.closed || this.#session.destroyed)
-      this.#session = connect(this.address, { ca: this.login.ca }).on('error', () => undefined);
+      this.#session = connect(this.address, { secureContext: this.#secureContext }).on('error', () => undefined);
     const headers = { ':method': 'POST', ':path': path, 'x-vault-token': this.login.token };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const stream = this.#session.request(headers, { signal }).on('error', () => undefined);
-    const [[response], content] = await Promise.all([
-      once(stream, 'response', { signal }),
-      text(stream),
-      this.#write(stream, json),
-    ]);
+    // If the server closes the connection, the stream ends without a response and without an error.
+    let status: number | string = 'no response';
+    stream.once('response', (response) => {
+      status = response[':status'] ?? status;
+    });
+    const [content] = await Promise.all([text(stream), this.#write(stream, json)]);
     if (this.habit.connection === 'new') this.#session.close();
-    return `${response[':status']} ${content}`;
+    return `${status} ${content}`;
   }
 
   async #write(stream: Writable, json: string): Promise<void> {
