@@ -9,6 +9,8 @@ import { Throttle } from './throttle.js';
 const CALM_MS = 200;
 /** Interval while leadership moves, to measure the gap to a tenth of a second. */
 const CLOSE_MS = 50;
+/** A kept connection only has to be in use: it is idle after a second. */
+const KEPT_MS = 500;
 
 /** A request that was held for the longest time is answered within three times the usual limits of five seconds. */
 const HELD_SLOWNESS = 3;
@@ -24,7 +26,9 @@ interface MeasurementOptions {
 export class WriteMeasurement {
   #canary: Promise<Canary<unknown> | null> | undefined;
   #problem: string | null = null;
-  #intervalMs = CALM_MS;
+  #isMoving = false;
+  /** Servers hold their clients, so a request shows the gap by its own duration, and more requests would lengthen it. */
+  #isHeld = false;
 
   constructor(
     private readonly environment: Environment,
@@ -58,7 +62,7 @@ export class WriteMeasurement {
 
   /** Adapts to the step that begins: measures more often while leadership moves. */
   follow(step: Step): void {
-    this.#intervalMs = step.type === 'step-down' ? CLOSE_MS : CALM_MS;
+    this.#isMoving = step.type === 'step-down';
     void this.#canary?.then((canary) => canary?.pace(this.#intervalMs));
   }
 
@@ -75,12 +79,18 @@ export class WriteMeasurement {
     };
   }
 
+  get #intervalMs(): number {
+    if (this.options.connection === 'kept') return KEPT_MS;
+    return this.#isMoving && !this.#isHeld ? CLOSE_MS : CALM_MS;
+  }
+
   async #begin(): Promise<Canary<unknown>> {
     const { working, signer } = this.environment;
     const { certificate: cert, key } = await operatorIdentityFor('operator', working, signer);
     const ca = bundle((await signer.authorities()).server);
     const { host, port, servername, pinned = '', by } = await entryOf(this.environment, this.spec);
     if (by === 'node') throw new Error('the load balancer cannot be reached from here');
+    this.#isHeld = by === 'server';
     const dial = by === 'server' ? (await this.environment.platformClient()).dialEngine : null;
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
     const throttle = new Throttle();
@@ -93,10 +103,12 @@ export class WriteMeasurement {
       policy: { ...POLICIES.none, deadlineMs: POLICIES.none.deadlineMs * slowness },
       connection,
       probe: { ...probe, write },
-      spacingMs: () => (this.#intervalMs === CLOSE_MS ? 0 : throttle.pause(0)),
+      spacingMs: () => (this.#isMoving ? 0 : throttle.pause(0)),
       intervalMs: this.#intervalMs,
       // Logins that pile up at the next leader would lengthen the gap for everybody.
       crowdedAt: 1,
+      // A second request would open a second connection.
+      ...(connection === 'kept' && { mostAtOnce: 1 }),
       signal: this.signal,
     });
     canary.start();

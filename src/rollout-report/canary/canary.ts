@@ -48,6 +48,8 @@ export interface CanaryOptions<T> {
   readonly spacingMs?: () => number;
   /** With this many writes waiting, the next starts only after 250 ms. @default 15 */
   readonly crowdedAt?: number;
+  /** With this many writes waiting, no further one starts. @default 200 */
+  readonly mostAtOnce?: number;
   /** Stops the canary at once and aborts requests that are in progress. @default nothing does */
   readonly signal?: AbortSignal;
 }
@@ -123,7 +125,7 @@ export class Canary<T> {
 
   #tick(): void {
     if (this.#signal.aborted) clearInterval(this.#timer);
-    if (this.#signal.aborted || this.#underWay.size >= MOST_AT_ONCE) return;
+    if (this.#signal.aborted || this.#underWay.size >= (this.options.mostAtOnce ?? MOST_AT_ONCE)) return;
     if (--this.#ticksLeft > 0) return;
     if (this.#underWay.size >= (this.options.crowdedAt ?? CROWDED) && performance.now() - this.#startedAt < CROWDED_MS)
       return;
