@@ -66,6 +66,8 @@ export interface Node {
   successors: readonly string[];
   /** Whether the engine is to close each connection after its next response. */
   closesConnections?: boolean;
+  /** Whether clients are kept away for a restart. This is not stored, so it ends with the agent. */
+  isSuspended?: boolean;
   /** Whether the packet filter holds the clients. */
   holdsClients?: boolean;
   /** When a redirected client last had to wait for the engine, by `performance.now()`. */
@@ -101,14 +103,14 @@ export function briefly(node: Pick<Node, 'memory'>): { readonly deadlineMs: numb
  *
  * @param code health code of its engine; null when it does not answer
  */
-export function isFitForTraffic({ memory, faults }: Node, code: number | null): boolean {
-  const { admitted, follows } = memory.get();
-  return admitted && !follows && SERVING_CODES.has(code ?? 0) && !faults.keepOut(code === ACTIVE);
+export function isFitForTraffic(node: Node, code: number | null): boolean {
+  const isOpen = acceptsClients(node) && !node.memory.get().follows;
+  return isOpen && SERVING_CODES.has(code ?? 0) && !node.faults.keepOut(code === ACTIVE);
 }
 
-/** Whether the node is admitted, or was until it was withdrawn, as a deploy does before it restarts the engine. */
-export function wasAdmitted({ memory, closesConnections }: Pick<Node, 'memory' | 'closesConnections'>): boolean {
-  return memory.get().admitted || closesConnections === true;
+/** Whether the node is admitted, and not suspended. */
+export function acceptsClients({ memory, isSuspended }: Pick<Node, 'memory' | 'isSuspended'>): boolean {
+  return memory.get().admitted && !isSuspended;
 }
 
 /**

@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream';
 import * as z from 'zod';
 import {
   type AgentStatus,
+  activeReply,
   agentStatus,
   type CeremonyReply,
   type CeremonyRequest,
@@ -46,9 +47,9 @@ import {
   trialReply,
   type UnsealRequest,
 } from '../schema/index.js';
-import { type AgentChannel, type AgentReply, type AgentRequest, DEFAULT_TIMEOUT_MS } from './channel.js';
+import { AgentCalls } from './agent-calls.js';
+import { DEFAULT_TIMEOUT_MS } from './channel.js';
 
-const refusal = z.object({ code: z.string().regex(/^QRT-[A-Z0-9-]+$/), message: z.string(), cure: z.string() });
 const request = z.object({ machine_id: z.string(), csr: z.string() });
 
 /** A restart waits for the old process to hand over leadership, and 90 s at most for a slow machine's engine to answer. */
@@ -64,16 +65,9 @@ const TRANSFER_TIMEOUT_MS = 60 * 60_000;
 const CEREMONY_TIMEOUT_MS = 25_000;
 /** In base64 this stays below the largest request that an agent accepts. */
 const UPLOAD_BYTES = 512 * 1024;
-const NO_SUCH_COMMAND = 404;
 
-/** The commands of one node's agent, typed. An agent's refusal arrives as the `QuorateError` that it threw. */
-export class AgentClient {
-  /** @param slowness how many times as long as usual a request without a limit of its own may take. @default 1 */
-  constructor(
-    private readonly channel: AgentChannel,
-    private readonly slowness = 1,
-  ) {}
-
+/** The commands of one node's agent, typed. */
+export class AgentClient extends AgentCalls {
   /** With `engine: false` the agent does not ask its engine, which may hang for a second. @default it asks */
   async status({
     engine = true,
@@ -199,13 +193,26 @@ export class AgentClient {
     await this.call({ method: 'PUT', path: '/v1/hold' });
   }
 
-  /** Ends the hold as soon as the node's engine takes a write, or after so many milliseconds. */
+  /** Waits until the node's engine is the active one. False if the hold ends first. */
+  async awaitActive(timeoutMs: number): Promise<boolean> {
+    return activeReply.parse(await this.call({ method: 'GET', path: '/v1/hold/active', timeoutMs })).active;
+  }
+
+  /** Ends the hold as soon as the node's engine forwards requests, or after so many milliseconds. */
   async release(patienceMs: number): Promise<void> {
     const timeoutMs = patienceMs + DEFAULT_TIMEOUT_MS * this.slowness;
     await this.call({ method: 'DELETE', path: '/v1/hold', body: { patience_ms: patienceMs }, timeoutMs });
   }
 
-  /** How many connections a withdrawn node still has. Null if it has no packet filter, or an agent of an earlier version. */
+  /**
+   * Keeps clients away from an admitted node, or lets them return. The agent lets them return by itself after 30 s.
+   * False if the node has no packet filter, or an agent of an earlier version.
+   */
+  async setSuspended(suspended: boolean): Promise<boolean> {
+    return (await this.callIfKnown({ method: 'PUT', path: '/v1/suspended', body: { suspended } })) !== null;
+  }
+
+  /** How many connections a withdrawn or suspended node still has. Null if it has no packet filter, or an agent of an earlier version. */
   async drainConnections({ closeIdle = false } = {}): Promise<number | null> {
     const body = { close_idle: closeIdle };
     const known = await this.callIfKnown({ method: 'POST', path: '/v1/connections/drain', body });
@@ -373,33 +380,5 @@ export class AgentClient {
   async transitToken(machineId: string): Promise<string> {
     const reply = await this.call({ method: 'POST', path: '/v1/transit/token', body: { machine_id: machineId } });
     return transitTokenReply.parse(reply).token;
-  }
-
-  private async send(request: AgentRequest): Promise<AgentReply> {
-    return await this.channel.request({
-      ...request,
-      timeoutMs: request.timeoutMs ?? DEFAULT_TIMEOUT_MS * this.slowness,
-    });
-  }
-
-  private async call(request: AgentRequest): Promise<unknown> {
-    return this.answerOf(request, await this.send(request));
-  }
-
-  /** Null when the agent is from an earlier version and has no such command. */
-  private async callIfKnown(request: AgentRequest): Promise<{ readonly answer: unknown } | null> {
-    const reply = await this.send(request);
-    return reply.status === NO_SUCH_COMMAND ? null : { answer: this.answerOf(request, reply) };
-  }
-
-  private answerOf(request: AgentRequest, reply: AgentReply): unknown {
-    if (reply.status < 400) return reply.body;
-    const said = refusal.safeParse(reply.body);
-    if (said.success) throw new QuorateError(said.data.code as `QRT-${string}`, said.data.message, said.data.cure);
-    throw new QuorateError(
-      'QRT-AGENT',
-      `the agent answered ${request.method} ${request.path} with HTTP ${reply.status}`,
-      "Check the agent's log with `quorate logs ENV NODE`.",
-    );
   }
 }

@@ -212,8 +212,12 @@ export const admission = z.object({ admitted: z.boolean(), follows: z.boolean().
 export const holdRequest = z.object({ shared: z.boolean() });
 /** Whether the node has clients to hold. */
 export const holdReply = z.object({ prepared: z.boolean() });
-/** `DELETE /v1/hold`: the hold ends as soon as the engine takes a write, or after so many milliseconds. */
+/** `GET /v1/hold/active` is answered when the engine has become the active node, or the hold has ended. */
+export const activeReply = z.object({ active: z.boolean() });
+/** `DELETE /v1/hold`: the hold ends as soon as the engine forwards requests, or after so many milliseconds. */
 export const releaseRequest = z.object({ patience_ms: z.number().min(0).max(60_000) });
+/** `PUT /v1/suspended`: whether clients are kept away from an admitted node, as during a restart. */
+export const suspension = z.object({ suspended: z.boolean() });
 /** `POST /v1/connections/drain`: whether idle connections are reset. */
 export const drainRequest = z.object({ close_idle: z.boolean() });
 /** Connections that the engine of a withdrawn node still has; 0 on a node that takes traffic. */

@@ -1,5 +1,5 @@
 import { HANDOVER_MS, ResponsiveTime } from '../../engine/responsive-time.js';
-import { briefly, type Node, slownessAt, wasAdmitted } from '../node.js';
+import { briefly, type Node, slownessAt } from '../node.js';
 
 /**
  * Restarts the engine, and kills a leader that is blocked in its shutdown. Vault waits for its open requests then, while
@@ -8,7 +8,7 @@ import { briefly, type Node, slownessAt, wasAdmitted } from '../node.js';
 export async function restartEngine(node: Node): Promise<void> {
   const { supervisor, log } = node;
   const { pid } = supervisor;
-  if (pid === null || !wasAdmitted(node)) return await supervisor.restart();
+  if (pid === null || !node.memory.get().admitted) return await supervisor.restart();
   // A dedicated connection: the engine accepts no new ones once it shuts down.
   const engine = node.engine.asMember();
   try {

@@ -6,12 +6,15 @@ import { httpText } from '../../lib/http.js';
 import { waitUntil } from '../../lib/wait-until.js';
 import { listenerOf, reasonOf } from '../../protocol/index.js';
 import { askMachine, rootAnswer } from '../engine/root-command.js';
-import { briefly, type Node, writeConfiguration } from '../node.js';
+import { acceptsClients, briefly, type Node, writeConfiguration } from '../node.js';
+import { followAdmission } from './virtual-ip.js';
 
 /** Time for a request that the packet filter has not seen to reach the leader, and for an upload to send a packet. */
 const SETTLE_MS = 100;
 /** The kernel ends a hold sooner. This only removes what a deploy that was killed has left. */
 const ABANDONED_MS = 15_000;
+/** Longer than a drain and a restart usually take together. */
+const SUSPENSION_MS = 30_000;
 const POLL_MS = 25;
 
 /** Makes the engine close each connection after its next response, or keep connections again. */
@@ -30,6 +33,7 @@ export async function setClosing(node: Node, closesConnections: boolean): Promis
 export class ClientConnections {
   #isShared = false;
   #abandoned: NodeJS.Timeout | undefined;
+  #resumption: NodeJS.Timeout | undefined;
   /** systemd starts a service for each connection to the socket. Those that begin and end a hold are started in advance. */
   #spare: Socket[] = [];
 
@@ -42,7 +46,7 @@ export class ClientConnections {
   /** Makes busy connections end after their request, so that a hold cuts none in half. False if the node has no clients. */
   async prepare({ shared }: { readonly shared: boolean }): Promise<boolean> {
     const { node } = this;
-    if (!shared && !node.memory.get().admitted) return false;
+    if (!shared && !acceptsClients(node)) return false;
     [this.#isShared, node.holdsClients] = [shared, false];
     this.#expire();
     if (!shared) {
@@ -65,16 +69,30 @@ export class ClientConnections {
     if (this.#isShared) await delay(SETTLE_MS);
   }
 
-  /** Ends the hold as soon as the engine takes a write, or after so many milliseconds. */
+  /** Waits until the engine is the active node. False once the hold has ended. */
+  async awaitActive(): Promise<boolean> {
+    const { node } = this;
+    while (node.holdsClients) {
+      const health = await node.engine
+        .get()
+        .health(briefly(node))
+        .catch(() => undefined);
+      if (health?.code === 200) return true;
+      await delay(2 * POLL_MS);
+    }
+    return false;
+  }
+
+  /** Ends the hold as soon as the engine is active or forwards requests, or after so many milliseconds. */
   async release(patienceMs: number): Promise<void> {
     const { node } = this;
-    if (patienceMs > 0 && node.memory.get().admitted) await awaitWrite(node, patienceMs);
+    if (patienceMs > 0 && acceptsClients(node)) await node.engine.get().awaitForwarding({ deadlineMs: patienceMs });
     clearTimeout(this.#abandoned);
     [this.#abandoned, node.holdsClients] = [undefined, false];
     const ended = askMachine(this.#socket(), 'end-hold');
     for (const unused of this.#spare.splice(0)) unused.end('end-hold\n').resume();
     await ended;
-    const keepConnections = async () => (node.memory.get().admitted ? await setClosing(node, false) : undefined);
+    const keepConnections = async () => (acceptsClients(node) ? await setClosing(node, false) : undefined);
     void node.changes.run(keepConnections).catch(warn(node, 'the engine still closes its connections'));
   }
 
@@ -83,9 +101,21 @@ export class ClientConnections {
     await askMachine(this.verbs, 'end-hold').catch(warn(this.node, 'the table of an earlier hold was not removed'));
   }
 
-  /** How many connections the engine of a withdrawn node still has; 0 on a node that takes traffic. */
+  /** Keeps new clients away, or lets them return. A suspension ends by itself, in case the deploy is killed. */
+  async setSuspended(isSuspended: boolean): Promise<void> {
+    const { node } = this;
+    const resume = () =>
+      void node.changes.run(() => this.setSuspended(false)).catch(warn(node, 'a suspension was not ended'));
+    clearTimeout(this.#resumption);
+    if (isSuspended) this.#resumption = setTimeout(resume, SUSPENSION_MS).unref();
+    node.isSuspended = isSuspended;
+    await followAdmission(node);
+    await setClosing(node, !acceptsClients(node));
+  }
+
+  /** How many connections the engine of a withdrawn or suspended node still has; 0 on a node that takes traffic. */
   async drain(closesIdle: boolean): Promise<number> {
-    if (this.node.memory.get().admitted) return 0;
+    if (acceptsClients(this.node)) return 0;
     await setClosing(this.node, true);
     if (closesIdle) await askMachine(this.verbs, 'close-idle');
     return Number(await rootAnswer(this.verbs, 'count-connections'));
@@ -114,19 +144,6 @@ async function isClosing(node: Node): Promise<true | undefined> {
     signal: AbortSignal.timeout(briefly(node).deadlineMs),
   }).catch(() => undefined);
   return answer?.headers.connection === 'close' || undefined;
-}
-
-async function awaitWrite({ engine }: Node, deadlineMs: number): Promise<void> {
-  const within = { deadlineMs, signal: AbortSignal.timeout(deadlineMs) };
-  const write = () =>
-    engine
-      .get()
-      .writeThrough(within)
-      .then(
-        () => true,
-        () => undefined,
-      );
-  await waitUntil(write, { ...within, intervalMs: POLL_MS }).catch(() => undefined);
 }
 
 function warn({ log }: Node, message: string): (error: unknown) => void {

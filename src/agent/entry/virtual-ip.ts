@@ -11,7 +11,10 @@ import { ANNOUNCEMENT_MS } from './keepalived.js';
 /** keepalived needs milliseconds. One that hangs must not keep a node from leaving. */
 const RELEASE_MS = 5_000;
 
-type Holder = Pick<Node, 'identity' | 'memory' | 'log'>;
+type Holder = Pick<Node, 'identity' | 'memory' | 'log' | 'isSuspended'>;
+
+/** What keepalived and the packet filter read. Only the packet filter can make clients wait for a node. */
+const ASIDE = { no: '0', yes: '1', briefly: '2' };
 
 /** Whether the cluster's virtual IP address is on this machine now; undefined where there is none. */
 export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boolean | undefined {
@@ -27,12 +30,12 @@ export function holdsVirtualIp({ virtual_ip: virtualIp }: IdentityDocument): boo
  */
 export async function followAdmission(node: Holder): Promise<void> {
   const { admitted, follows } = node.memory.get();
-  await setAside(node, !admitted || follows);
+  await setAside(node, !admitted || follows ? 'yes' : node.isSuspended ? 'briefly' : 'no');
 }
 
 /** Does work that interrupts the engine, after clients have moved to another node. */
 export async function whileAside<T>(node: Holder, work: () => Promise<T>): Promise<T> {
-  await setAside(node, true);
+  if (!node.isSuspended) await setAside(node, 'yes');
   try {
     return await work();
   } finally {
@@ -40,12 +43,12 @@ export async function whileAside<T>(node: Holder, work: () => Promise<T>): Promi
   }
 }
 
-async function setAside({ identity, log }: Holder, isAside: boolean): Promise<void> {
+async function setAside({ identity, log }: Holder, aside: keyof typeof ASIDE): Promise<void> {
   if (!identity.virtual_ip && !identity.services) return;
   const [held, layout] = [holdsVirtualIp(identity), layoutOf(identity)];
-  writeFileSync(asideFile(layout), isAside ? '1\n' : '0\n');
+  writeFileSync(asideFile(layout), `${ASIDE[identity.virtual_ip && aside === 'briefly' ? 'yes' : aside]}\n`);
   if (!identity.virtual_ip) return await askMachine(layout.verbs, 'filter');
-  if (!isAside || !held) return;
+  if (aside === 'no' || !held) return;
   const isGone = async () => (holdsVirtualIp(identity) ? undefined : true);
   if (!(await waitUntil(isGone, { deadlineMs: RELEASE_MS, intervalMs: 20 }))) {
     log.warn({ address: identity.virtual_ip.address }, 'keepalived did not give the virtual IP address up');

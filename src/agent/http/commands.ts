@@ -21,6 +21,7 @@ import {
   snapshotPieceRequest,
   snapshotRequest,
   successorsRequest,
+  suspension,
   takeRequest,
   transitKeyRequest,
   transitTokenRequest,
@@ -105,7 +106,13 @@ function clientCommands(clients: ClientConnections, change: Change): Route[] {
       answer: change(async (body) => ({ prepared: await clients.prepare(holdRequest.parse(body)) })),
     },
     { method: 'PUT', path, answer: () => clients.hold() },
+    { method: 'GET', path: `${path}/active`, answer: async () => ({ active: await clients.awaitActive() }) },
     { method: 'DELETE', path, answer: (body) => clients.release(releaseRequest.parse(body).patience_ms) },
+    {
+      method: 'PUT',
+      path: '/v1/suspended',
+      answer: change((body) => clients.setSuspended(suspension.parse(body).suspended)),
+    },
     {
       method: 'POST',
       path: '/v1/connections/drain',

@@ -12,7 +12,7 @@ import {
   QuorateError,
   reasonOf,
 } from '../../protocol/index.js';
-import { assertHasKeys, briefly, type Node, wasAdmitted } from '../node.js';
+import { assertHasKeys, briefly, type Node } from '../node.js';
 import { IDLE_MS, KEYS_COMMAND, peerTls } from './peer-server.js';
 
 /** The other node may ask its engine first, for up to three seconds. */
@@ -90,7 +90,7 @@ function bodyOf(response: IncomingMessage): Promise<unknown> {
 export async function assertMayRestart(node: Node): Promise<void> {
   assertHasKeys(node);
   const { configuration } = node.memory.get();
-  if (configuration?.seal.type !== 'peers' || !wasAdmitted(node) || !(await isUnsealed(node))) return;
+  if (configuration?.seal.type !== 'peers' || !node.memory.get().admitted || !(await isUnsealed(node))) return;
   const { replies, failures } = await askPeers(node);
   const own = node.peerKeys.state?.generation ?? 0;
   if (replies.some(({ generation }) => generation >= own) || replies.length + failures.length === 0) return;

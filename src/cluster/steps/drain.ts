@@ -14,11 +14,9 @@ const POLL_MS = 200;
 const HEALTH_CHECKS_MS = 5_000;
 /** Time for a restarted engine to unseal itself and to reach the leader. */
 const RETURN_MS = 15_000;
-/** For one attempt: the node refuses its clients until a write has succeeded. */
-const WRITE_MS = 1_000;
 
 /**
- * Waits until withdrawn nodes have no connections: busy ones end after their next response, and idle ones are reset. Skips
+ * Waits until withdrawn or suspended nodes have no connections: busy ones end after their next response, and idle ones are reset. Skips
  * nodes that take traffic, do not answer or have no packet filter, and reports connections that stay.
  *
  * @param only IDs of the nodes. @default all
@@ -43,33 +41,23 @@ export async function drainWithdrawn(context: StepContext, only?: readonly strin
   progress(`clients still have connections to ${remaining.join(', ')}; their next request may fail`);
 }
 
-/** Restarts an engine. If its node has clients and a packet filter, they first move to the other nodes. */
+/** Restarts an engine. If its node has clients and a packet filter, they move to the other nodes, or wait. */
 export async function restartDrained(context: StepContext, id: string, isLeader: boolean): Promise<void> {
   const { access, spec, signal } = context;
   const agent = await access.platform.agent(id);
   const restart = () => agent.restart();
   const { admitted, follows, engine, holds_virtual_ip } = await agent.status();
   const hasClients = admitted && !follows && SERVING_CODES.has(engine.health_code ?? 0);
-  if (!hasClients || membersOf(spec).length < 2 || (await agent.drainConnections()) === null) return await restart();
-  const address = await addressOf(context, id);
+  if (!hasClients || membersOf(spec).length < 2 || !(await agent.setSuspended(true))) return await restart();
   try {
-    await agent.setAdmitted(false);
+    const address = await addressOf(context, id);
     const isBalanced = spec.balancer_address !== null && holds_virtual_ip === undefined;
     if (isBalanced && !hasPortBlock(address)) await delay(HEALTH_CHECKS_MS, undefined, { signal });
     await drainWithdrawn(context, [id]);
     await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
-    if (spec.seal.type !== 'shamir') await awaitWrite(context, address);
+    if (spec.seal.type === 'shamir') return;
+    await (await access.logins.connect('operator', address)).awaitForwarding({ deadlineMs: RETURN_MS, signal });
   } finally {
-    await agent.setAdmitted(true);
+    await agent.setSuspended(false);
   }
-}
-
-async function awaitWrite({ access, spec, signal }: StepContext, address: string): Promise<void> {
-  const engine = await access.logins.connect('operator', address);
-  const write = () =>
-    engine.writeThrough({ deadlineMs: WRITE_MS * slownessOf(spec.settings), signal }).then(
-      () => true,
-      () => undefined,
-    );
-  await waitUntil(write, { deadlineMs: RETURN_MS, intervalMs: POLL_MS, signal });
 }

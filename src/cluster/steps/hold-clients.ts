@@ -13,7 +13,9 @@ const LONGEST_MS = 12_000;
 /** The kernel ends a hold after five seconds. */
 const RENEWAL_MS = 1_500;
 /** No successor is active sooner, and the election needs the processors. */
-const ELECTION_MS = 450;
+const ELECTION_MS = 550;
+/** Nodes that hold clients report their election themselves. If none has by then, all engines are polled from here. */
+const UNREPORTED_MS = 1_500;
 /** A leader that is active so long after the move has won again, or did not let go. */
 const STAYED_MS = 3_000;
 const POLL_MS = 40;
@@ -44,7 +46,7 @@ interface Holder {
 }
 
 /**
- * Moves leadership while every node that can holds its clients. Each releases them once it forwards writes to the next
+ * Moves leadership while every node that can holds its clients. Each releases them once it forwards requests to the next
  * leader. A node that cannot hold is reported, and does not stop the move.
  */
 export async function whileHolding<T, C extends StepContext>(context: C, move: Move<T, C>): Promise<T> {
@@ -60,9 +62,9 @@ export async function whileHolding<T, C extends StepContext>(context: C, move: M
     await Promise.all(holds.map((hold) => hold.begin()));
     const end = performance.now() + LONGEST_MS;
     const moving = run();
-    const isLed = await awaitSuccessor(unheld, machines, move, moving, end);
+    const isLed = await awaitSuccessor(unheld, { machines, holders }, move, moving, end);
     const release = async (hold: Hold) => {
-      if (isLed) await awaitForwarding(hold.node, move, end);
+      if (isLed) await awaitOtherMember(hold.node, move, end);
       await hold.release(isLed ? end - performance.now() : 0);
     };
     await Promise.all(holds.map(release));
@@ -115,7 +117,7 @@ class Hold {
     await agent.hold().catch((error: unknown) => reportUnheld(this.context, this.node, error));
   }
 
-  /** Only the first call counts. @param patienceMs how long the node may wait for its engine to take a write */
+  /** Only the first call counts. @param patienceMs how long the node may wait for its engine to forward requests */
   release(patienceMs: number): Promise<void> {
     this.#released ??= this.holder.agent
       .release(Math.max(0, Math.round(patienceMs)))
@@ -131,7 +133,7 @@ class Hold {
  */
 async function awaitSuccessor<C extends StepContext>(
   { access }: C,
-  machines: readonly MachineView[],
+  { machines, holders }: { readonly machines: readonly MachineView[]; readonly holders: readonly Holder[] },
   { leader, others = [] }: Pick<Move<unknown, C>, 'leader' | 'others'>,
   moving: Promise<unknown>,
   end: number,
@@ -143,16 +145,24 @@ async function awaitSuccessor<C extends StepContext>(
   );
   const timer = setTimeout(() => over.abort(), end - performance.now());
   const within = { deadlineMs: LONGEST_MS, signal: over.signal };
-  const awaitActive = async (id: string, connect: () => Promise<EngineClient> | EngineClient) => {
+  const awaitActive = async (id: string, afterMs: number, connect: () => Promise<EngineClient> | EngineClient) => {
     if (id === leader) await promptly(over.signal, () => moved);
-    await delay(id === leader ? STAYED_MS : ELECTION_MS, undefined, within);
+    await delay(id === leader ? STAYED_MS : afterMs, undefined, within);
     const engine = await connect();
     const isActive = async () => (await engine.health(within).catch(() => undefined))?.code === 200 || undefined;
     return (await waitUntil(isActive, { ...within, intervalMs: POLL_MS })) === true;
   };
+  const awaitReport = async ({ agent }: Holder) => {
+    await delay(ELECTION_MS, undefined, within);
+    if (await promptly(over.signal, () => agent.awaitActive(2 * LONGEST_MS))) return true;
+    throw new Error('its hold has ended');
+  };
   return await Promise.any([
-    ...machines.map(({ id, address }) => awaitActive(id, () => access.logins.connect('operator', address))),
-    ...others.map(({ id, engine }) => awaitActive(id, () => engine)),
+    ...holders.filter(({ machine }) => machine.id !== leader).map(awaitReport),
+    ...machines.map(({ id, address }) =>
+      awaitActive(id, UNREPORTED_MS, () => access.logins.connect('operator', address)),
+    ),
+    ...others.map(({ id, engine }) => awaitActive(id, ELECTION_MS, () => engine)),
   ])
     .catch(() => false)
     .finally(() => {
@@ -162,7 +172,7 @@ async function awaitSuccessor<C extends StepContext>(
 }
 
 /** Waits until the other member on this node's server, if there is one, no longer redirects a write. */
-async function awaitForwarding(
+async function awaitOtherMember(
   node: string,
   { leader, stops, others = [] }: Pick<Move<unknown, StepContext>, 'leader' | 'stops' | 'others'>,
   end: number,

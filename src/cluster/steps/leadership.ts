@@ -64,12 +64,13 @@ async function prepareStepDown(
   const voters = (await engine.raft.configuration()).filter(({ voter }) => voter);
   const others = voters.filter(({ node_id }) => node_id !== id).map((voter) => nodeAt(voter.address));
   return async () => {
-    // A standby would forward the request to the next leader.
-    if ((await engine.health()).code !== 200) return null;
     const askedAt = performance.now();
-    await engine.stepDown().catch((error: unknown) => {
+    try {
+      await engine.stepDown({ onlySelf: true });
+    } catch (error) {
+      if (error instanceof EngineError && (await engine.health()).code !== 200) return null;
       if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
-    });
+    }
     const client = await logins.connect('operator', address);
     if (!(await isBlocked(context, client, others, quorumOf(voters.length)))) return { askedAt, restarted: false };
     context.progress(`${id} is blocked and has not given up leadership: restarting its engine`);

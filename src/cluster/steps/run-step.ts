@@ -70,12 +70,12 @@ export async function runStep(context: HookContext, step: Step): Promise<void> {
     case 'promote':
       return await promote(context, step.node);
     case 'demote':
-      await prepareStepDown(context, step.beforeStepDownOf);
+      await checkBeforeStepDown(context, step.beforeStepDownOf);
       return await demote(context, step.node);
     case 'step-down':
       return await moveLeadership(context, step);
     case 'remove':
-      await prepareStepDown(context, step.beforeStepDownOf);
+      await checkBeforeStepDown(context, step.beforeStepDownOf);
       await drainWithdrawn(context, [step.node]);
       if (!step.isLeader) return await remove(context, step.node, step);
       await awaitOpenRequests(context, step.node, await activeEngine(context));
@@ -130,7 +130,7 @@ async function moveLeadership(
 }
 
 /** Runs the checks that can take minutes, or refuse, while the cluster still tolerates the loss of a server. */
-async function prepareStepDown(context: HookContext, leader: string | undefined): Promise<void> {
+async function checkBeforeStepDown(context: HookContext, leader: string | undefined): Promise<void> {
   if (leader === undefined) return;
   await drainWithdrawn(context);
   await awaitOpenRequests(context, leader, await activeEngine(context));

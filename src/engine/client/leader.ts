@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { type WaitOptions, waitUntil } from '../../lib/wait-until.js';
 import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
@@ -20,9 +21,14 @@ export function leader(transport: Transport, options?: CallOptions): Promise<Lea
   return transport.json({ method: 'GET', path: 'sys/leader' }, leaderBody, options);
 }
 
+export interface StepDownOptions extends CallOptions {
+  /** Whether a standby refuses, instead of making the active node step down. @default false */
+  readonly onlySelf?: boolean;
+}
+
 /** Makes the active node give up leadership. That takes at least 0.5 s. Do not repeat it within ten seconds. */
-export function stepDown(transport: Transport, options?: CallOptions): Promise<void> {
-  return transport.send({ method: 'PUT', path: 'sys/step-down' }, options);
+export function stepDown(transport: Transport, options?: StepDownOptions): Promise<void> {
+  return transport.send({ method: 'PUT', path: 'sys/step-down', noForwarding: options?.onlySelf === true }, options);
 }
 
 /**
@@ -31,6 +37,26 @@ export function stepDown(transport: Transport, options?: CallOptions): Promise<v
  */
 export function writeThrough(transport: Transport, options?: CallOptions): Promise<void> {
   return transport.send({ method: 'GET', path: 'sys/internal/ui/mounts', wrapFor: '1s' }, options);
+}
+
+/** Every standby forwards this path. The active node rejects the method before it uses its storage or its audit log. */
+const FORWARDED = { method: 'GET', path: 'sys/step-down' } as const;
+const METHOD_NOT_ALLOWED = 405;
+/** A standby can keep a request for its former leader, while it forwards a later one. */
+const ATTEMPT_MS = 2_000;
+
+/**
+ * Waits until the node is active, or forwards requests to the active node. False if it does neither by the deadline.
+ *
+ * @throws the signal's reason
+ */
+export async function awaitForwarding(transport: Transport, wait: WaitOptions): Promise<boolean> {
+  const limits = { deadlineMs: Math.min(ATTEMPT_MS, wait.deadlineMs), ...(wait.signal && { signal: wait.signal }) };
+  const forwards = async () => {
+    const answer = await transport.answer(FORWARDED, limits).catch(() => undefined);
+    return answer?.status === METHOD_NOT_ALLOWED || undefined;
+  };
+  return (await waitUntil(forwards, { intervalMs: 25, longestMs: 100, ...wait })) === true;
 }
 
 const haStatusBody = z.object({

@@ -1,3 +1,4 @@
+import type { WaitOptions } from '../../lib/wait-until.js';
 import type { EngineAnswer } from './answer.js';
 import { AuditApi } from './audit.js';
 import { CertAuthApi } from './cert-auth.js';
@@ -5,7 +6,7 @@ import type { EngineWire } from './connections.js';
 import { GenerateRootApi } from './generate-root.js';
 import { type Health, health } from './health.js';
 import { type InitReply, type InitRequest, init } from './init.js';
-import { type Leader, leader, stepDown, writeThrough } from './leader.js';
+import { awaitForwarding, type Leader, leader, type StepDownOptions, stepDown, writeThrough } from './leader.js';
 import { call, type LogicalAnswer, read, write } from './logical.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
 import { RaftApi } from './raft.js';
@@ -86,12 +87,17 @@ export class NodeClient {
     return leader(this.transport, options);
   }
 
-  stepDown(options?: CallOptions): Promise<void> {
+  stepDown(options?: StepDownOptions): Promise<void> {
     return stepDown(this.transport, options);
   }
 
   writeThrough(options?: CallOptions): Promise<void> {
     return writeThrough(this.transport, options);
+  }
+
+  /** See {@link awaitForwarding}. */
+  awaitForwarding(limits: WaitOptions): Promise<boolean> {
+    return awaitForwarding(this.transport, limits);
   }
 
   /** The `cert` auth method at a mount. @param mount `cert` if left out */

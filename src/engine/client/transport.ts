@@ -23,6 +23,8 @@ export interface EngineRequest {
   readonly body?: unknown;
   /** Has the engine keep the answer for this time, for example `10s`, and return a token for it. */
   readonly wrapFor?: string;
+  /** Has a standby refuse the request, instead of forwarding it to the active node. */
+  readonly noForwarding?: boolean;
 }
 
 /** Sends requests to one engine address, whatever the endpoint. Redirects are reported, never followed. */
@@ -178,6 +180,7 @@ export class Transport {
       ...this.headers(),
       ...(typeof body === 'string' && { 'content-type': type }),
       ...(request.wrapFor !== undefined && { 'x-vault-wrap-ttl': request.wrapFor }),
+      ...(request.noForwarding && { 'x-vault-no-request-forwarding': 'true' }),
     };
     return await promptly(signal, () =>
       this.connections.send({ method: request.method, path: pathOf(request), headers, body, signal }),

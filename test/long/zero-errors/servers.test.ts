@@ -50,6 +50,19 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of one server', { timeout: 900_000 },
   const holdTables = () => Promise.all(servers.map(({ name }) => rented.rig.run(name, COUNT_HOLD_TABLES)));
   const COUNT_HOLD_TABLES =
     '$(ls /var/lib/quorate-services/*/nft/nft | head -n 1) list tables | grep -c -- -hold || true';
+  const askAgent = (id: string, method: string, path: string, body: string) =>
+    `curl -sSf --unix-socket /run/quorate-${rented.lab.environment}-${id}/run/agent/agent.sock -X ${method} -d '${body}' http://agent/v1/${path}`;
+
+  test('reach standbys that refuse a step-down of their own, and forward the request that ends a hold', async () => {
+    const status = await rented.lab.status();
+    const { address } = servers.find((one) => nodeOn(status, one).state === 'standby') as Server;
+    const standby = await rented.access.admin(address);
+    await expect(standby.stepDown({ onlySelf: true })).rejects.toMatchObject({ status: 307 });
+    expect(await standby.awaitForwarding({ deadlineMs: 10_000 })).toBe(true);
+    expect(await standby.answer({ method: 'GET', path: 'sys/step-down', noForwarding: true })).toMatchObject({
+      status: 307,
+    });
+  });
 
   test('see failures in a bare step-down', async () => {
     await delay(STEP_DOWN_SLEEP);
@@ -89,12 +102,34 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of one server', { timeout: 900_000 },
     expect((await rented.lab.status()).nodes.map(({ id }) => id)).not.toContain(before.leader);
   });
 
+  test('see none in a change that restarts the engines', async () => {
+    rented.declare(servers, NEW, { peers: {}, options: { ...OPTIONS, maxRequestDuration: '2m' } });
+    const restart = async () => expect((await rented.deployed(servers, NEW)).match(/^ +restart /gm)).toHaveLength(3);
+    expect(await underClients('restart', restart)).toEqual(NO_FAILURE);
+  });
+
+  test('are refused by the kernel, and then served again, when the deploy that suspended their node is gone', async () => {
+    const [server] = servers;
+    const { id } = nodeOn(await rented.lab.status(), server);
+    const answerAt = (path: string) =>
+      get(`https://${server.address}:${path}`).then(
+        ({ status }) => status,
+        ({ code }) => code,
+      );
+    await rented.rig.run(server.name, askAgent(id, 'PUT', 'suspended', '{"suspended":true}'));
+
+    const answers = ['8200/v1/sys/seal-status', '8202/ready'].map(answerAt);
+    expect(await Promise.race(answers)).toBe(503);
+    expect(await answers[0]).toBe('ECONNREFUSED');
+    await expect.poll(() => answerAt('8200/v1/sys/seal-status'), { timeout: 60_000, interval: 500 }).toBe(200);
+    expect(await answerAt('8202/ready')).toBe(200);
+  });
+
   test('are released by the kernel when deploy and agent are gone, and health checks are never held', async () => {
     const [server] = servers;
     const { id } = nodeOn(await rented.lab.status(), server);
     const environment = rented.lab.environment;
-    const ask = (method: string, body: string) =>
-      `curl -sSf --unix-socket /run/quorate-${environment}-${id}/run/agent/agent.sock -X ${method} -d '${body}' http://agent/v1/hold`;
+    const ask = (method: string, body: string) => askAgent(id, method, 'hold', body);
     const signal = (name: string) =>
       rented.rig.run(server.name, `systemctl kill --signal=${name} quorate-${environment}-${id}-agent.service`);
     await rented.rig.run(server.name, `${ask('POST', '{"shared":false}')} && ${ask('PUT', '')}`);

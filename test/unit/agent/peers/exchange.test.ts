@@ -155,9 +155,8 @@ describe('a node with a peer seal', () => {
     await restart(b);
     expect(calls).toContain('restart');
     await expect(restart(a)).rejects.toMatchObject({ code: 'QRT-SEAL-KEY-ALONE' });
-    // A deploy withdraws the node first.
-    a.memory.update({ admitted: false });
-    a.closesConnections = true;
+    // A deploy suspends the node first.
+    a.isSuspended = true;
     await expect(restart(a)).rejects.toMatchObject({ code: 'QRT-SEAL-KEY-ALONE' });
     await takeKeys(a, keysFor([a], 3));
     await expect(restart(a)).resolves.toBeUndefined();

@@ -1,16 +1,16 @@
 // Agents and engines that fail at chosen moments. `test/long/zero-errors` has the real ones.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { type StepContext, whileHolding } from '../../../../src/cluster/index.js';
 
 interface Behaviour {
   /** @default true */
   readonly hasClients?: boolean;
-  readonly failsAt?: 'prepare' | 'hold' | 'release';
+  readonly failsAt?: 'prepare' | 'hold' | 'report' | 'release';
 }
 
 const addressOf = (id: string) => `10.0.0.${id.charCodeAt(0)}:8210`;
 
-function clusterOf(nodes: Record<string, Behaviour>) {
+function clusterOf(nodes: Record<string, Behaviour>, { areEnginesSilent = false } = {}) {
   const [events, lines] = [[] as string[], [] as string[]];
   const state = { leader: 'a' };
   const agent = async (id: string) => {
@@ -22,12 +22,17 @@ function clusterOf(nodes: Record<string, Behaviour>) {
     return {
       prepareHold: () => note('prepare').then(() => hasClients),
       hold: () => note('hold'),
-      release: (patienceMs: number) => note('release', patienceMs > 0 ? ' when writable' : ' at once'),
+      awaitActive: async () => {
+        if (failsAt === 'report') throw new Error('no answer');
+        await vi.waitUntil(() => state.leader !== 'a');
+        return state.leader === id;
+      },
+      release: (patienceMs: number) => note('release', patienceMs > 0 ? ' when it forwards' : ' at once'),
     };
   };
   const machines = async () => Object.keys(nodes).map((id) => ({ id, address: addressOf(id), state: 'running' }));
   const connect = async (_role: string, address: string) => ({
-    health: async () => ({ code: addressOf(state.leader) === address ? 200 : 429 }),
+    health: async () => ({ code: !areEnginesSilent && addressOf(state.leader) === address ? 200 : 429 }),
   });
   const context = {
     access: { platform: { machines, agent }, logins: { connect } },
@@ -46,16 +51,16 @@ function clusterOf(nodes: Record<string, Behaviour>) {
   return { events, lines, move, elect };
 }
 
-test('clients are held before the move, and released only after the next leader is active', async () => {
-  const { events, move, elect } = clusterOf({ a: { hasClients: false }, b: {}, c: {} });
+test('clients are held before the move, and released only after the next leader has reported its election', async () => {
+  const { events, move, elect } = clusterOf({ a: { hasClients: false }, b: {}, c: {} }, { areEnginesSilent: true });
   expect(await move(elect)).toBe('moved');
   expect(events).toEqual([
     'hold b',
     'hold c',
     'move',
     'b is active',
-    'release b when writable',
-    'release c when writable',
+    'release b when it forwards',
+    'release c when it forwards',
   ]);
 });
 
@@ -73,12 +78,21 @@ test.each(['prepare', 'hold'] as const)(
     expect(lines).toEqual([
       'c does not hold its clients, so their requests may fail while leadership moves: no answer',
     ]);
-    expect(events).toContain('release b when writable');
+    expect(events).toContain('release b when it forwards');
   },
 );
 
 test('a node that cannot be told to release delays nobody else, and is left to its kernel', async () => {
   const { events, move, elect } = clusterOf({ a: { hasClients: false }, b: { failsAt: 'release' }, c: {} });
   expect(await move(elect)).toBe('moved');
-  expect(events.at(-1)).toBe('release c when writable');
+  expect(events.at(-1)).toBe('release c when it forwards');
 });
+
+test.each<Behaviour>([{ failsAt: 'report' }, { hasClients: false }])(
+  'a leader that reports nothing is found by polling: %o',
+  async (b) => {
+    const { events, move, elect } = clusterOf({ a: { hasClients: false }, b, c: {} });
+    await move(elect);
+    expect(events.slice(events.indexOf('b is active'))).toContain('release c when it forwards');
+  },
+);

@@ -66,6 +66,19 @@ describe('a step-down', () => {
     expect(await stepDown({ ...context(), progress: () => undefined }, 'd-00000004')).toBeNull();
   });
 
+  it('is not forwarded by a leader that has just become a standby, and fails if the leader refuses it', async () => {
+    const refusing = (codeAfter: number) => {
+      let code = 200;
+      const stepDown = async ({ onlySelf }: { onlySelf: boolean }) => {
+        code = codeAfter;
+        throw onlySelf ? new EngineError('PUT', 'sys/step-down', 500, ['refused']) : new Error('forwarded');
+      };
+      return { stepDown, health: async () => ({ code }) };
+    };
+    expect(await outcome(refusing(429))).toBe('');
+    expect(await outcome(refusing(200))).toContain('refused');
+  });
+
   it('is refused with the mount of a request that does not end, and without the rest of its path', async () => {
     expect(await outcome(openFor(30_000, 'team/db/creds/app'))).toMatch(/^leadership .* to team\/db\/ from 10.0.0.9/);
     expect(await outcome(openFor(30_000, 'auth/ldap/login/ann', false))).toContain('to auth/ldap/ from');

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type AddressInfo, createServer } from 'node:net';
-import { Readable } from 'node:stream';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { Duplex, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -266,4 +266,40 @@ test('names from outside cannot lead to another endpoint', async () => {
   expect(() => client.remove('secret/../../sys/policy')).toThrow('".." segment');
   await client.remove('secret/a b?list=true');
   expect(requests.map(({ url }) => url)).toEqual(['/v1/secret/a%20b%3Flist%3Dtrue']);
+});
+
+test.each<[string, typeof answer]>([
+  ['is redirected', (_, response) => response.writeHead(requests.length > 1 ? 405 : 307).end()],
+  ['hangs', (_, response) => requests.length > 1 && response.writeHead(405).end()],
+])('the wait for forwarding repeats a request that %s', async (_, behavior) => {
+  answer = behavior;
+  expect(await open().awaitForwarding({ deadlineMs: 60_000 })).toBe(true);
+  expect(requests.length).toBeGreaterThan(1);
+});
+
+test('the wait for forwarding ends at its deadline, or with its signal', async () => {
+  answer = () => undefined;
+  expect(await open().awaitForwarding({ deadlineMs: 100 })).toBe(false);
+  const waiting = open().awaitForwarding({ deadlineMs: 60_000, signal: AbortSignal.timeout(100) });
+  await expect(waiting).rejects.toMatchObject({ name: 'TimeoutError' });
+});
+
+test('a tunneled connection that was reset while it was idle is not used again', async () => {
+  respond(204, '');
+  const tunnels: Duplex[] = [];
+  const dial = async () => {
+    const socket = connect(Number(new URL(server.address).port), HOST);
+    const tunnel = new Duplex({ read: () => undefined, write: (part, _, done) => socket.write(part, done) });
+    socket.on('data', (part) => tunnel.push(part));
+    tunnel.once('close', () => socket.destroy());
+    tunnels.push(tunnel);
+    return tunnel;
+  };
+  const client = open({ dial });
+  await client.stepDown();
+  await delay(50);
+  tunnels[0]?.destroy();
+  await delay(50);
+  await client.stepDown({ deadlineMs: 5_000 });
+  expect(tunnels).toHaveLength(2);
 });
