@@ -56,7 +56,7 @@ export async function httpText(request: HttpRequest) {
 /** Opens a tunnel with `CONNECT`. @param refused creates the error for any status but 200 */
 export function httpTunnel(options: RequestOptions, refused: (status: number) => Error): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    plainRequest({ ...options, method: 'CONNECT' })
+    (options.protocol === 'https:' ? tlsRequest : plainRequest)({ ...options, method: 'CONNECT' })
       .once('connect', ({ statusCode = 0 }, socket, head) => {
         if (statusCode !== 200) {
           socket.destroy();

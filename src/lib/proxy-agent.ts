@@ -1,5 +1,5 @@
 import { Agent, type AgentOptions } from 'node:https';
-import { BlockList, isIPv4 } from 'node:net';
+import { BlockList, isIP, isIPv4 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { httpTunnel } from './http.js';
@@ -32,13 +32,16 @@ export function proxyUrl(variable: string, value: string): URL {
   throw new Error(`${variable} is not a valid proxy: expected http://HOST:PORT, with any login percent-encoded`);
 }
 
-/** Opens a TCP connection through a proxy. */
-export function throughProxy({ hostname, port: proxyPort, username, password }: URL, host: string, port: number) {
+/** Opens a TCP connection through a proxy, which is reached by TLS if its URL begins with `https:`. */
+export function throughProxy(proxy: URL, host: string, port: number): Promise<Duplex> {
+  const { protocol, hostname, username, password } = proxy;
+  // Node.js would otherwise verify the proxy's certificate against the `Host` header, which names the destination.
+  const tls = protocol === 'https:' && { protocol, servername: isIP(hostname) ? '' : hostname };
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
   const path = `${host}:${port}`;
   const headers = { host: path, ...(username && { 'proxy-authorization': `Basic ${login}` }) };
   return httpTunnel(
-    { host: hostname, port: proxyPort || 80, path, headers, agent: false },
+    { ...tls, host: hostname, port: proxy.port || (tls ? 443 : 80), path, headers, agent: false },
     (status) => new Error(`the proxy ${hostname} refused a connection to ${path} with ${status}`),
   );
 }

@@ -1,10 +1,15 @@
+import { writeFileSync } from 'node:fs';
 import { createServer as createHttpServer, type Server } from 'node:http';
 import { createServer, get } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { proxyAgent } from '../../../src/lib/index.js';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { proxyAgent, throughProxy } from '../../../src/lib/index.js';
 import { bypassesProxy } from '../../../src/lib/proxy-agent.js';
 import { createServerIdentity } from '../../../src/provider/protocol/certificate.js';
+import { Authority } from '../../support/engine/authority.js';
+import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const tunnels: string[] = [];
 let site: Server;
@@ -51,6 +56,28 @@ test('requests go through the proxy, with its login, and not to hosts that are n
 
 test('the error says when the proxy refuses a connection', async () => {
   await expect(ask('refused.example')).rejects.toThrow(/the proxy 127\.0\.0\.1 refused a connection to refused.* 403/);
+});
+
+test('an https:// proxy gets its login only over TLS, and only with a trusted certificate', {
+  timeout: 120_000,
+}, async () => {
+  const authority = await Authority.create('Company CA');
+  const secure = createServer(await authority.issue('proxy', ['127.0.0.1']));
+  await listening(secure.on('connect', (...request) => proxy.emit('connect', ...request)));
+  onTestFinished(() => void secure.close());
+  const urlOf = (server: Server) => `https://me:pass@127.0.0.1:${portOf(server)}`;
+  tunnels.length = 0;
+  for (const server of [proxy, secure])
+    await expect(throughProxy(new URL(urlOf(server)), 'somewhere.example', 443)).rejects.toThrow(/SSL|certificate/);
+  expect(tunnels).toEqual([]);
+
+  const env = { HTTPS_PROXY: urlOf(secure), NODE_EXTRA_CA_CERTS: join(await temporaryDir(), 'ca.pem') };
+  writeFileSync(env.NODE_EXTRA_CA_CERTS, authority.pem);
+  const script = `import('./src/lib/proxy-agent.ts').then(({ proxyAgent }) =>
+    require('node:https').get({ host: 'somewhere.example', agent: proxyAgent(), rejectUnauthorized: false }, (response) =>
+      response.on('data', (text) => process.stdout.write(text, () => process.exit()))))`;
+  const { stdout } = await execa(process.execPath, ['--import', 'tsx', '-e', script], { env, extendEnv: false });
+  expect([stdout, ...tunnels]).toEqual(['here', `somewhere.example:443 Basic ${btoa('me:pass')}`]);
 });
 
 test('without HTTPS_PROXY there is no agent', () => {
