@@ -4,9 +4,9 @@ import { type Environment, environmentOf, findProjectDir } from '../environment/
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
-import { serviceOf, writeService } from '../operations/heal/service.js';
+import { assertReadableBy, serviceOf, writeService } from '../operations/heal/service.js';
 import { hostingOf } from '../operations/reboot/reboot.js';
-import { readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/routine/notify.js';
+import { defaultFormat, postTest, readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/routine/notify.js';
 import { Routine } from '../operations/routine/routine.js';
 import { EXIT, environmentCommand, numberOf, runCommand, withExitCodes } from './exit.js';
 
@@ -26,7 +26,7 @@ interface Options {
   readonly reboot: boolean;
   readonly drillEvery: number;
   readonly webhookFile?: string;
-  readonly webhookFormat: Webhook['format'];
+  readonly webhookFormat?: Webhook['format'];
   readonly heartbeatFile?: string;
 }
 
@@ -58,7 +58,10 @@ export function healCommand(io: CommandIO = processIO): Command {
     )
     .addOption(ofRoutine('--webhook-file <file>', 'file with a URL to post to when a problem begins or ends'))
     .addOption(
-      new Option('--webhook-format <format>', 'slack also fits Mattermost').choices(WEBHOOK_FORMATS).default('json'),
+      new Option(
+        '--webhook-format <format>',
+        "slack also fits Mattermost; by default json, or slack for Slack's URLs",
+      ).choices(WEBHOOK_FORMATS),
     )
     .addOption(
       ofRoutine('--heartbeat-file <file>', 'file with a URL to request after every check that saw the cluster'),
@@ -86,11 +89,11 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   const urlIn = (option: string, file?: string) =>
     file === undefined ? undefined : readUrl(option, resolve(io.cwd, file));
   const url = await urlIn('--webhook-file', webhookFile);
-  const webhook = url === undefined ? undefined : { url, format: options.webhookFormat };
+  const webhook = url === undefined ? undefined : { url, format: options.webhookFormat ?? defaultFormat(url) };
   const recipients = { webhook, heartbeat: await urlIn('--heartbeat-file', heartbeatFile) };
   // A running service has to outlast a store that is down.
   if (reboot && !options.watch) await hostingOf(environment);
-  if (options.install) return install(io, environment, options);
+  if (options.install) return await install(io, environment, options, webhook);
   const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window, reboot, drillMs: drillEvery * DAY_MS };
   const codes = { ...EXIT, waiting: EXIT.done, suspended: EXIT.done, refused: REFUSED };
   if (!options.watch && !options.routine) return codes[await heal(io, environment, rules)];
@@ -103,24 +106,44 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
 }
 
 /** Writes the service; to start it is left to a person, who sees the file first. */
-function install({ cwd, env, note }: CommandIO, { name }: Environment, options: Options): number {
-  const { patience, most, window, webhookFile, heartbeatFile } = options;
+async function install(
+  { cwd, env, note }: CommandIO,
+  { name }: Environment,
+  options: Options,
+  webhook: Webhook | undefined,
+): Promise<number> {
+  const { patience, most, window, webhookFile, webhookFormat, heartbeatFile } = options;
+  const [dir, script] = [findProjectDir(cwd), process.argv[1] ?? ''];
   const service = serviceOf({
     environment: name,
-    dir: findProjectDir(cwd),
+    dir,
     command: [
       process.execPath,
-      process.argv[1] ?? '',
+      script,
       ...['heal', name, '--watch', '--patience', `${patience}`, '--most', `${most}`],
       ...(window ? ['--window', `${timeOf(window.from)}-${timeOf(window.to)}`] : []),
       ...['--interval', `${options.interval}`, '--drill-every', `${options.drillEvery}`],
       ...(options.reboot ? ['--reboot'] : []),
-      ...(webhookFile ? ['--webhook-file', resolve(cwd, webhookFile), '--webhook-format', options.webhookFormat] : []),
+      ...(webhookFile ? ['--webhook-file', resolve(cwd, webhookFile)] : []),
+      ...(webhookFormat ? ['--webhook-format', webhookFormat] : []),
       ...(heartbeatFile ? ['--heartbeat-file', resolve(cwd, heartbeatFile)] : []),
     ],
     env,
     isRoot: process.getuid?.() === 0,
   });
+  const urlFiles = [webhookFile, heartbeatFile].flatMap((file) => (file ? resolve(cwd, file) : []));
+  if (service.user !== undefined) {
+    assertReadableBy(service.user, [process.execPath, script, dir, ...urlFiles]);
+    note(`The service runs as ${service.user}, with that user's SSH configuration.`);
+  }
+  if (webhook) {
+    const failure = await postTest(webhook, name);
+    note(
+      failure === null
+        ? 'The webhook accepted a test message.'
+        : `warning: the webhook did not accept a test message (${failure}). Check its URL and --webhook-format.`,
+    );
+  }
   const before = writeService(service);
   if (before !== null) note(`the previous file is now ${before}`);
   note(

@@ -1,6 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { CommandIO } from '../../lib/index.js';
+import { QuorateError } from '../../schema/index.js';
 
 /** What a systemd service that heals an environment is made of. */
 export interface ServiceRequest {
@@ -18,6 +20,8 @@ export interface ServiceRequest {
 export interface Service {
   readonly file: string;
   readonly text: string;
+  /** The account of a system service; undefined for a user service. */
+  readonly user: string | undefined;
   readonly start: readonly string[];
 }
 
@@ -27,6 +31,7 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
   const units = isRoot
     ? '/etc/systemd/system'
     : join(env['XDG_CONFIG_HOME'] || join(env['HOME'] ?? '', '.config'), 'systemd/user');
+  const user = isRoot ? env['SUDO_USER'] || 'root' : undefined;
   const lines = [
     '[Unit]',
     `Description=Repairs and routine work of ${environment}`,
@@ -39,7 +44,7 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
     `ExecStart=${command.map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ')}`,
     'Restart=always',
     'RestartSec=30',
-    ...(isRoot ? [`User=${env['SUDO_USER'] || 'root'}`] : []),
+    ...(user ? [`User=${user}`] : []),
     '',
     '[Install]',
     `WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}`,
@@ -49,12 +54,37 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
   return {
     file: join(units, unit),
     text: lines.join('\n'),
+    user,
     start: [
       `${systemctl} daemon-reload`,
       `${systemctl} enable --now ${unit}`,
       ...(isRoot ? [] : ['loginctl enable-linger   # so that it runs while you are logged out']),
     ],
   };
+}
+
+/** Prints the paths that the user cannot read. It takes that user's groups as systemd does. */
+const UNREADABLE = `const [user, ...paths] = process.argv.slice(1);
+const group = Number(require('node:child_process').execFileSync('id', ['-g', '--', user]));
+process.initgroups(user, group);
+process.setgid(group);
+process.setuid(user);
+const fs = require('node:fs');
+for (const path of paths) try { fs.accessSync(path, fs.constants.R_OK); } catch { console.log(path); }`;
+
+/** Needs root. @throws QuorateError `QRT-SERVICE-USER` if a service of this user would fail at every start */
+export function assertReadableBy(user: string, paths: readonly string[]): void {
+  if (user === 'root') return;
+  const { status, stdout } = spawnSync(process.execPath, ['-e', UNREADABLE, '--', user, ...paths], {
+    encoding: 'utf8',
+  });
+  if (status === 0 && stdout === '') return;
+  const problem = status === 0 ? `cannot read ${stdout.trim().replaceAll('\n', ', ')}` : 'has no usable account';
+  throw new QuorateError(
+    'QRT-SERVICE-USER',
+    `the service would run as ${user}, who ran sudo, and ${problem}`,
+    `Nothing was installed. Give ${user} access, or choose another account with \`sudo env SUDO_USER=NAME npx quorate heal …\`.`,
+  );
 }
 
 /** Writes the unit file. One that is there with other content is kept beside it, and its new name is returned. */

@@ -17,6 +17,11 @@ export interface Webhook {
   readonly format: (typeof WEBHOOK_FORMATS)[number];
 }
 
+/** Slack's incoming webhooks reject a message without `text`. Its other URLs may expect other fields. */
+export function defaultFormat(url: string): Webhook['format'] {
+  return /^https:\/\/hooks\.slack\.com\/services\//i.test(url) ? 'slack' : 'json';
+}
+
 /** The URL in the file of this option. @throws QuorateError `QRT-NOTIFY` */
 export async function readUrl(option: string, file: string): Promise<string> {
   // The user may have given the URL in place of a file name.
@@ -35,10 +40,21 @@ export async function readUrl(option: string, file: string): Promise<string> {
 }
 
 /** @returns why it failed; null if it was accepted */
-export function post({ url, format }: Webhook, environment: string, event: ProblemEvent): Promise<string | null> {
+export function post(webhook: Webhook, environment: string, event: ProblemEvent): Promise<string | null> {
   const brief = (text: string) => maskSecrets(text).slice(0, LONGEST_TEXT);
   const shown = { environment, ...event, message: brief(event.message), fix: brief(event.fix) };
-  const body = JSON.stringify(format === 'json' ? shown : { text: chatText(environment, shown) });
+  return postEither(webhook, shown, chatText(environment, shown));
+}
+
+/** Posts a message that reports no problem. @returns why it failed; null if it was accepted */
+export function postTest(webhook: Webhook, environment: string): Promise<string | null> {
+  const message = 'this is a test message; problems will be posted here';
+  const json = { environment, event: 'test', message, time: new Date().toISOString() };
+  return postEither(webhook, json, `${environment}: ${message}`);
+}
+
+function postEither({ url, format }: Webhook, json: object, text: string): Promise<string | null> {
+  const body = JSON.stringify(format === 'json' ? json : { text });
   return send({ method: 'POST', url, headers: { 'content-type': 'application/json' }, body });
 }
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { healCommand } from '../../../../src/cli/heal.js';
 import { dutiesOf } from '../../../../src/operations/routine/duties.js';
-import { post, readUrl } from '../../../../src/operations/routine/notify.js';
+import { defaultFormat, post, readUrl } from '../../../../src/operations/routine/notify.js';
 import { call } from '../../../support/cli/called.js';
 import { deployedProject } from '../../../support/cli/project.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
@@ -56,6 +56,26 @@ test('scheduled jobs report a problem once, also if the webhook fails at first',
   expect(sent).toContainEqual(expect.objectContaining({ environment: 'test', event: 'problem' }));
   await job();
   expect([webhook.posts, webhook.pings]).toEqual([sent, 2]);
+});
+
+test.each([
+  ['https://hooks.slack.com/services/T0/B0/secret', 'slack'],
+  ['https://hooks.slack.com/triggers/T0/1/secret', 'json'],
+  ['https://example.com/hooks.slack.com/services/', 'json'],
+])('the default format of %s is %s', (url, format) => expect(defaultFormat(url)).toBe(format));
+
+test('--install posts a test message, and warns if that is refused', async () => {
+  const { dir } = await deployedProject();
+  const webhook = await startWebhook(1);
+  writeFileSync(join(dir, 'url'), webhook.url);
+  // As root it would write a system service.
+  const uid = vi.spyOn(process, 'getuid').mockReturnValue(1000);
+  onTestFinished(() => uid.mockRestore());
+  const install = () =>
+    call(healCommand, dir, ['test', '--install', '--webhook-file', 'url'], { XDG_CONFIG_HOME: dir });
+  expect(await install()).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/did not accept.*HTTP 500/) });
+  expect((await install()).stderr).toContain('The webhook accepted a test message');
+  expect(webhook.posts).toMatchObject([{ environment: 'test', event: 'test' }]);
 });
 
 test('reboots need the option, the window, and a repaired cluster', () => {
