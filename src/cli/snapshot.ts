@@ -1,4 +1,5 @@
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { resolve, sep } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import {
   type ClusterAccess,
@@ -11,8 +12,8 @@ import {
   storedSnapshots,
   verifyStored,
 } from '../cluster/index.js';
-import { fetchSnapshot, withCluster, withCopies } from '../environment/index.js';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { fetchSnapshot, findProjectDir, withCluster, withCopies } from '../environment/index.js';
+import { type CommandIO, ignoreInGit, processIO } from '../lib/index.js';
 import { recordPull } from '../operations/backup/records.js';
 import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
@@ -201,10 +202,14 @@ function verifyCommand(io: CommandIO): Command {
 function pullCommand(io: CommandIO): Command {
   const command = new Command('pull')
     .description('copy a snapshot and its manifest to a directory, and verify the copy')
-    .requiredOption('--to <dir>', 'directory for the copy');
+    .requiredOption('--to <dir>', 'directory for the copy; git ignores a new one in the project');
   return reading(io, command, async (access, { json, to = '.' }, id = 'latest') => {
-    const dir = new SnapshotDir(resolve(io.cwd, to));
+    const path = resolve(io.cwd, to);
+    // Any other directory may be committed on purpose, as a backup.
+    const isNewInProject = !existsSync(path) && path.startsWith(`${findProjectDir(io.cwd)}${sep}`);
+    const dir = new SnapshotDir(path);
     const kept = await readStored(access, id, (found) => copyStored(access, found, dir));
+    if (isNewInProject) ignoreInGit(path, ['*']);
     await recorded(io, recordPull(access, kept.manifest));
     const file = dir.archiveOf(kept.manifest.id);
     io.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);

@@ -77,7 +77,9 @@ describe('the only holder of a cluster with the peer seal', () => {
     expect(await type(`npx quorate keys decrypt --file shares/*.pgp | ${verify}`)).toContain(
       'verified: the seal shares',
     );
-    expect(await type('npx quorate status ENV')).toMatch(/^recovery risks: store only on this workstation; /m);
+    expect(await type('npx quorate status ENV')).toMatch(
+      /^recovery risks: store only on this workstation, only one share holder; /m,
+    );
   });
 
   test('is told the same by login', async () => {

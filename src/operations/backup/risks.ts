@@ -98,14 +98,14 @@ function storeRisk({ name, local }: RecoveryInputs): Risk | null {
   };
 }
 
-function holderRisk({ name, local, isLabCustody, shareSets }: RecoveryInputs): Risk | null {
+function holderRisk({ name, isLabCustody, shareSets }: RecoveryInputs): Risk | null {
   const rekey = `Then run \`${deployCommand(name)}\`, and rekey (${GUIDES}/share-holders.md#rekey).`;
   if (isLabCustody) {
     const fix = `Specify share holders with \`Custody.pgp\`.\n${rekey}`;
     return { id: 'lab-custody', message: 'only the store can decrypt the shares', fix };
   }
   const isAlone = shareSets.some(({ holders }) => new Set(holders).size === 1);
-  if (essentialHolders(shareSets).length === 0 || (isAlone && local.store)) return null;
+  if (essentialHolders(shareSets).length === 0) return null;
   return {
     id: 'single-holder',
     message: isAlone ? 'only one share holder' : 'too few shares if one holder is lost',

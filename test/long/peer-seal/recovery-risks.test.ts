@@ -48,12 +48,13 @@ test("doctor's fixes close the risks, for one holder and again after a rekey to 
   expect(await risks('doctor')).toEqual([
     'no-snapshot-copy',
     'local-store',
+    'single-holder',
     'shares-not-exported',
     'backup-not-verified',
   ]);
   const first = await exported('--to', 'first');
   const old = await verify(first);
-  expect(await risks()).toEqual(['local-store']);
+  expect(await risks()).toEqual(['local-store', 'single-holder']);
 
   writeFileSync(path.join(lab.dir, 'stacks', 'main.ts'), main(lab.environment, 3));
   await lab.deploy();

@@ -42,7 +42,7 @@ describe.runIf(HAS_ROOT_SSHD)('store move', () => {
     const environment = openEnvironment(dir, 'prod');
     await environment.signer.prepare();
     await initialize(environment, holders);
-    expect(await risksIn(dir)).toEqual(['local-store']);
+    expect(await risksIn(dir)).toEqual(['local-store', ...expected]);
     expect((await move(dir)).includes('prod has only one share holder')).toBe(expected.length > 0);
     const clone = await projectWith({}, JSON.parse(readFileSync(join(dir, 'cdktf.json'), 'utf8')).context);
     for (const project of [dir, clone]) expect(await risksIn(project)).toEqual(expected);

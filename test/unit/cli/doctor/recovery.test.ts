@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { checkRecovery } from '../../../../src/cli/doctor/recovery.js';
@@ -47,6 +49,7 @@ test('a sole operator is told what each loss would mean, by warnings only, and s
     expect.stringMatching(/^warn if servers lost: the scheduled snapshots are lost/),
     'warn recovery risk: no snapshot copy outside the cluster',
     'warn recovery risk: store only on this workstation',
+    'warn recovery risk: only one share holder',
     'warn recovery risk: shares not exported',
     'warn recovery risk: no backup verified',
   ]);
@@ -72,6 +75,17 @@ test('each fix closes its risk, and a rekey opens those of the shares again', as
   await sealed.apply({ event: 'rekey-proven' });
   await expect(recordSnapshotCheck(environment, spec, file)).rejects.toThrow('other shares');
   expect(await risks()).toEqual(['local-store', 'shares-not-exported', 'backup-not-verified']);
+});
+
+test('git ignores a snapshot that is pulled into a new directory of the project, but not into an existing one', async () => {
+  const { dir, snapshot } = await project();
+  const { id } = (await snapshot()).manifest;
+  mkdirSync(`${dir}/existing`);
+  for (const to of ['new', 'existing'])
+    expect(await call(snapshotCommand, dir, ['pull', 'test', id, '--to', to])).toMatchObject({ exitCode: 0 });
+  const git = (...args: string[]) => execFileSync('git', args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' });
+  git('init');
+  expect(git('ls-files', '--others', '--exclude-standard', '*.snap')).toBe(`existing/${id}.snap\n`);
 });
 
 test.each([[['a1', 'b2']], [['a1', 'a1', 'b2']]])(
