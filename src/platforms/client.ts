@@ -62,8 +62,11 @@ export interface PlatformClient {
   targets(): Promise<ReadonlyMap<string, TargetState> | null>;
   /** The load balancer as `quorate status` shows it; null when there is none or it does not answer. */
   balancer(): Promise<StatusReport['load_balancer']>;
-  /** Connects to the engine at this node's address; null if it can only be reached directly over the network. */
-  readonly dialEngine: ((address: string) => Promise<Duplex>) | null;
+  /**
+   * Connects to the engine at this node's address; null if it can only be reached directly over the network. On servers,
+   * `slowness` multiplies the time limit.
+   */
+  readonly dialEngine: ((address: string, slowness?: number) => Promise<Duplex>) | null;
   readonly faults: Faults;
   /** Only where Quorate itself makes machines in servers that exist. */
   readonly hosting?: Hosting;

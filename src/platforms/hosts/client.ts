@@ -65,7 +65,7 @@ export class HostsClient implements PlatformClient {
     this.#servers = new Servers(owner);
     this.#registry = this.#servers.registry;
     this.#tunnels = new Tunnels(this.#servers);
-    this.dialEngine = services ? (address) => this.#dial(listenerOf(address, 'api')) : null;
+    this.dialEngine = services ? (address, slowness) => this.#dial(listenerOf(address, 'api'), slowness) : null;
     const start = async (id: string, signal?: AbortSignal) => {
       await this.#change(id, (machine) => machine.start(), signal);
       await this.meet(id, signal);
@@ -287,11 +287,13 @@ export class HostsClient implements PlatformClient {
   }
 
   /** Connects to a port of a server through its tunnel, or directly if there is no login to it. */
-  async #dial({ host, port }: { readonly host: string; readonly port: number }): Promise<Duplex> {
+  async #dial({ host, port }: { readonly host: string; readonly port: number }, slowness = 1): Promise<Duplex> {
     const isThere = (one: EnrolledMachine) => hasAddress(one) && ipOf(one.address) === host;
     const machine = this.#registry.recent(isThere) ?? (await this.#registry.all()).find(isThere);
     const tunnel = machine && (await this.#tunnels.to(machine).catch(() => undefined));
-    return await (tunnel?.connect({ host, port }, AbortSignal.timeout(ANSWER_MS)) ?? connectDirectly(host, port));
+    const limitMs = ANSWER_MS * slowness;
+    if (!tunnel) return await connectDirectly(host, port, limitMs);
+    return await tunnel.connect({ host, port }, AbortSignal.timeout(limitMs));
   }
 }
 

@@ -59,7 +59,7 @@ function receiptOf(sentAt: number, { client_token, lease_duration }: TokenGrant)
  */
 export function clientsWith(
   tls: EngineTls,
-  dial: ((to: string) => Promise<Duplex>) | null = null,
+  dial: ((to: string, slowness: number) => Promise<Duplex>) | null = null,
   slowness = 1,
 ): (address: string) => EngineClient {
   return (address) => {
@@ -68,7 +68,7 @@ export function clientsWith(
       address,
       tls,
       slowness,
-      dial: dial ? () => dial(`${hostname}:${port || 443}`) : undefined,
+      dial: dial ? () => dial(`${hostname}:${port || 443}`, slowness) : undefined,
     });
   };
 }
