@@ -66,6 +66,9 @@ test.runIf(HAS_RIG && HAS_ACME)(
     };
     try {
       await expect.poll(() => count(/was restored in the sandbox/), PATIENT).toBeGreaterThan(0);
+      // Nothing is renewed during the replacement, which must not outlast a certificate that has only minutes left.
+      const seen = Math.max(1, client.certificates.size);
+      await expect.poll(() => client.certificates.size, PATIENT).toBeGreaterThan(seen);
       const [, standby] = await leaderLast(team);
       const lost = nodeOn(start, standby).id;
       await team.run(standby, lose(lost));
