@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 6: 09db9ff87834b5361e91d20ee423733d45523b596492d7f1c0f4c7dccbc43657"`,
+    `"revision 7: d1d79cfb5a8fab284e027be423ee26d0e0874f3f02bffbb0e59e917809684178"`,
   );
 });
 
