@@ -108,15 +108,20 @@ sed -i '1i # Ansible managed' /etc/vault.d/vault.hcl`);
     await Promise.all([two, three].map(({ name }) => site.rig.run(name, `${NFT} delete table inet late`)));
   });
 
-  test('is taken over', async () => {
+  test('is taken over, and status reports the audit device that stopped until it is removed', async () => {
     await site.unnoticed(() => site.succeeds(ADOPT));
-    await site.expectTakenOver();
+    await expect
+      .poll(async () => (await site.lab.status()).problems, { timeout: 120_000, interval: 1_000 })
+      .toMatchObject([{ code: 'QRT-AUDIT-DEVICE', message: expect.stringContaining(SOCKETS.closed) }]);
     expect(await Promise.all(site.servers.map((server) => openToStranger(site, server)))).toEqual(['', '', '']);
     await expectDependentsWork(site, site.servers[0]);
     await site.client(site.servers[0]).send('POST', 'app/afterwards', { a: 1 });
     const logged = async (name: string) => (await onAll(`grep -c app/afterwards /var/log/${name} || true`)).sort();
     await expect.poll(() => logged('open')).toEqual(['0', '0', '2']);
     expect(await logged('closed')).toEqual(['0', '0', '0']);
+    const root = site.old.client(site.servers[0]);
+    await root.audit.disable('closed').finally(() => root.close());
+    await site.expectTakenOver();
     expect(await findings(/^(clients|old installation|audit devices)/)).toMatchObject([{ result: 'ok' }]);
   });
 
