@@ -18,7 +18,7 @@ import {
 } from '../review/index.js';
 import { isRehearsal, LOCAL_COPY, plannedEnvironment, QuorateError, reasonOf } from '../schema/index.js';
 import { approval, who } from '../state/index.js';
-import { type Applied, type ApplyView, applyPlan, LinesView, outputsOf } from '../terraform/apply.js';
+import { type Applied, type ApplyView, applyPlan, awaitedBy, LinesView, outputsOf } from '../terraform/apply.js';
 import { DeletedServers } from '../terraform/generations.js';
 import { declarationOf, stackDigest } from '../terraform/offline/digest.js';
 import { readStack } from '../terraform/offline/revision.js';
@@ -260,9 +260,10 @@ async function viewFor(io: CommandIO, quiet: boolean): Promise<ApplyView> {
 }
 
 /** Posts the result to the pull request. If that fails, the error is printed and the deploy still counts as applied. */
-async function postResult(review: Review, { succeeded, seconds, log }: Applied): Promise<void> {
+async function postResult(review: Review, { succeeded, seconds, log, errors }: Applied): Promise<void> {
   try {
-    const result = { review, succeeded, duration: seconds, output: log };
+    const awaited = errors.map(awaitedBy).find(Boolean) ?? undefined;
+    const result = { review, succeeded, awaited, duration: seconds, output: log };
     const posted = await postApplyResult(result, githubContext(process.env));
     const where = posted.reason ?? `pull request ${posted.pullRequest}: comment ${posted.comment}`;
     processIO.note(where);

@@ -15,6 +15,8 @@ const LONGEST_LINE = 300;
 export interface ApplyResult {
   readonly review: Review;
   readonly succeeded: boolean;
+  /** What the apply has stopped to wait for, such as key shares. That is no failure. @default nothing */
+  readonly awaited?: string | undefined;
   /** Seconds. */
   readonly duration: number;
   /**
@@ -39,7 +41,7 @@ export async function postApplyResult(
 
 /** The result as Markdown. */
 export function applyComment(
-  { review, succeeded, duration, output }: ApplyResult,
+  { review, succeeded, awaited, duration, output }: ApplyResult,
   log: string | undefined,
   commit?: string,
 ): string {
@@ -48,8 +50,11 @@ export function applyComment(
     .filter(({ verdict }) => verdict !== 'untouched')
     .map(({ headline }) => `- ${prose(headline)}`);
   const at = commit === undefined ? '' : ` of commit ${shortCommit(commit)}`;
+  const after = `after ${duration.toFixed(1)} s`;
+  const unfinished = awaited ? ['⏸️', `stopped ${after}, and waits for ${prose(awaited)}`] : ['❌', `failed ${after}`];
+  const [icon, outcome] = succeeded ? ['✅', `applied ${after}`] : unfinished;
   const lines = [
-    `### ${succeeded ? '✅' : '❌'} Quorate deploy${where} · ${succeeded ? 'applied' : 'failed'} after ${duration.toFixed(1)} s`,
+    `### ${icon} Quorate deploy${where} · ${outcome}`,
     '',
     `Applied exactly what was approved, ${code(review.fingerprint)}${at}: ${prose(summaryOf(review.counts))}.`,
     ...(quorum.length === 0 ? [] : ['', ...quorum]),

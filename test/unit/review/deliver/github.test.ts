@@ -236,6 +236,13 @@ describe('the summary of a step', () => {
 });
 
 describe('the result of an apply', () => {
+  it('does not show a planned wait as a failure', async () => {
+    const result = { review: changed(), succeeded: false, awaited: 'key shares', duration: 3, output: '' };
+    await postApplyResult(result, github.context(), options);
+    expect(github.comments[0]?.body).toContain('stopped after 3.0 s, and waits for key shares');
+    expect(github.comments[0]?.body).not.toMatch(/failed|❌/);
+  });
+
   it('is a separate comment below the review', async () => {
     await postReview(changed(), github.context(), options);
     await postApplyResult(
