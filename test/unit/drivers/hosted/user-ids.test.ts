@@ -17,12 +17,14 @@ afterEach(() => rm(varLib, { recursive: true }));
 // `sh` is dash on Debian and Ubuntu. Only root can give a directory to another user.
 describe.runIf(process.getuid?.() === 0).each(['sh', 'bash'])('the user IDs of a new node, under %s', (binary) => {
   const prepare = (id: string, prelude = '') => {
+    // Bash reads its start-up files if its input is a socket, which Node.js uses for pipes.
     const run = async (_: string, script: string) =>
       (
-        await execa(binary, [
-          '-euc',
-          `${NO_ACCOUNTS}\n${prelude}\n${script.replaceAll(/\/var\/lib|\/run|\/etc/g, varLib)}`,
-        ])
+        await execa(
+          binary,
+          ['-euc', `${NO_ACCOUNTS}\n${prelude}\n${script.replaceAll(/\/var\/lib|\/run|\/etc/g, varLib)}`],
+          { stdin: 'ignore' },
+        )
       ).stdout;
     return new ServicesNode({ run } as HostShell, { environment: 'prod', id }).prepare({} as IdentityDocument);
   };
