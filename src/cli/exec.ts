@@ -7,6 +7,7 @@ import { engineBinary } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { ADMINISTRATORS, reasonOf } from '../schema/index.js';
 import { deployed } from './day-two.js';
+import { checkDirectApply } from './deploy/direct-apply.js';
 import { environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { forwardSignals } from './forward-signals.js';
 import { requestToken } from './login/certificate.js';
@@ -27,7 +28,7 @@ export function execCommand(io: CommandIO = processIO): Command {
     .action((name: string, words: string[]) => runCommand(io, FAILED, () => exec(io, name, words)));
   return withExitCodes(command, {
     0: 'or any other: the exit code of the command',
-    [FAILED]: 'not deployed, or no login',
+    [FAILED]: 'not deployed, no login, or a refused configuration stack',
     [NOT_RUN]: 'the command cannot be run',
   });
 }
@@ -38,10 +39,14 @@ async function exec(io: CommandIO, name: string, [program = '', ...args]: readon
   const file = lacksClient ? (await engineBinary(environment, spec)).path : program;
   return await withSession(io, { name, environment, spec }, async (session) => {
     const { env, client } = session;
-    if (spec.custody.type !== 'lab') return await run(io, file, args, { ...env, ...(await ownLogin(session)) });
+    const runWith = async (login: NodeJS.ProcessEnv) => {
+      await checkDirectApply({ io, name, env: { ...env, ...login } }, [program, ...args]);
+      return await run(io, file, args, { ...env, ...login });
+    };
+    if (spec.custody.type !== 'lab') return await runWith(await ownLogin(session));
     const { client_token: token } = await requestToken(environment, spec, 'admin');
     try {
-      return await run(io, file, args, { ...env, VAULT_TOKEN: token, BAO_TOKEN: token });
+      return await runWith({ VAULT_TOKEN: token, BAO_TOKEN: token });
     } finally {
       await client
         .withToken(token)

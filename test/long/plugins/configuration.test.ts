@@ -15,6 +15,8 @@ import { Lab } from '../../support/labs/lab.js';
 import { leaks, type Secret, textsBelow } from '../../support/labs/secrets.js';
 import { blocksOf } from '../../support/manual/pages.js';
 
+const CDKTF_DEPLOY = ['node_modules/.bin/cdktf', 'deploy', 'inside', '--auto-approve'];
+
 const main = (environment: string) => `import { App } from 'cdktf';
 import { ConfigurationStack } from './configuration.js';
 import { LabStack } from './lab.js';
@@ -113,9 +115,19 @@ describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
       expect((await admin.call('sys/mounts')).data).not.toHaveProperty('secret/');
     });
 
+    test('overwrites no existing policy under plain cdktf or Terraform', async () => {
+      const policy = 'path "team/*" { capabilities = ["read"] }';
+      await admin.call('sys/policies/acl/people', { policy });
+      for (const command of [CDKTF_DEPLOY, ['terraform', '-chdir=cdktf.out/stacks/inside', 'apply', '-auto-approve']])
+        expect(await exec(command, 125)).toMatch(/QRT-POLICY-EXISTS: .* other rules: people$/m);
+      expect((await admin.call('sys/policies/acl/people')).data).toMatchObject({ policy });
+      await exec(['vault', 'policy', 'delete', 'people']);
+    });
+
     test('works as it is written: the application logs in once with a secret id, and gets certificates', async () => {
       expect(await deploy()).toContain('inside: 14 created');
       expect(await deploy()).toContain('inside: nothing to do');
+      expect(await exec(CDKTF_DEPLOY)).toMatch(/checking the policies of inside.*No changes/s);
       const app = await application();
       await usesCertificates(app);
       await expect(app.call('secret/data/app/config', { data: { key: 'mine' } })).rejects.toThrow(/^403/);
