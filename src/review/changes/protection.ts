@@ -56,3 +56,8 @@ export function refusesDeletion(values: unknown): boolean {
 export function outlivesResource(values: unknown): boolean {
   return field(values, 'deletion_policy') === 'ABANDON' || KEPT.some((name) => field(values, name) === true);
 }
+
+/** Whether the nodes of this `quorate_cluster` had no cluster when they were last observed. */
+export function hasEmptyNodes(values: unknown): boolean {
+  return field(values, 'cluster_id') === '';
+}

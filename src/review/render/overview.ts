@@ -116,7 +116,7 @@ function impactOf(cluster: QuorumVerdict): SafeText[] {
 function interruptionOf(cluster: QuorumVerdict): SafeText | null {
   const { verdict, moments, voters, membership_plan: steps } = cluster;
   const has = (kind: keyof typeof STEPS) => positions(cluster, kind).length > 0;
-  if (verdict === 'destroyed') return say`every client loses access`;
+  if (verdict === 'destroyed') return cluster.empty ? null : say`every client loses access`;
   if (verdict === 'unclear') return say`interruptions are not known before the apply`;
   if (verdict === 'bootstrap') return null;
   if (has('restore')) return say`requests fail while the snapshot is restored`;
@@ -133,7 +133,7 @@ function interruptionOf(cluster: QuorumVerdict): SafeText | null {
 }
 
 function lossesOf(cluster: QuorumVerdict): SafeText[] {
-  if (cluster.verdict === 'destroyed') return [say`all data on the nodes is deleted`];
+  if (cluster.verdict === 'destroyed') return cluster.empty ? [] : [say`all data on the nodes is deleted`];
   if (positions(cluster, 'restore').length > 0) return [say`everything written since the restored snapshot is lost`];
   if (engineChange(cluster.engine) === null) return [];
   const when = changesProduct(cluster) ? say`once the new engine has led` : say`once a new node has led`;

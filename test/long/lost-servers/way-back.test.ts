@@ -58,6 +58,6 @@ describe.runIf(HAS_RIG)('the old installation gets the cluster back when a serve
     });
     expect(printed).toMatch(/restart (\S+, ){2}\S+ as the only members/);
     await expectHandedBack(site, three);
-    await site.succeeds('destroy prod --auto-approve');
+    expect(await site.succeeds('destroy prod --auto-approve')).toContain('no secret is lost');
   });
 });

@@ -1,5 +1,5 @@
 import type { Holding } from '../../changes/holdings.js';
-import { holdingIn, outlivesResource, refusesDeletion } from '../../changes/protection.js';
+import { hasEmptyNodes, holdingIn, outlivesResource, refusesDeletion } from '../../changes/protection.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import { type Fleet, type FleetItem, fleetItem, fleetMachine, isSealKey } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
@@ -110,7 +110,10 @@ const DEFAULT_WINDOW = 30;
 type Cost = (before: unknown) => SafeText;
 
 const COSTS: Readonly<Record<string, Cost>> = {
-  quorate_cluster: () => say`all secrets of the cluster are lost, unless a snapshot and its seal are kept elsewhere`,
+  quorate_cluster: (before) =>
+    hasEmptyNodes(before)
+      ? say`no secret is lost, unless the nodes have got a cluster since they were last observed`
+      : say`all secrets of the cluster are lost, unless a snapshot and its seal are kept elsewhere`,
   quorate_seal: () =>
     say`the transit key is gone at once: no node can unseal, all data is lost, and snapshots cannot be opened`,
   aws_kms_key: (before) =>

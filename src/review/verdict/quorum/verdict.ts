@@ -1,4 +1,5 @@
 import { withShortfall } from '../../../schema/index.js';
+import { hasEmptyNodes } from '../../changes/protection.js';
 import { type FleetMachine, leaves } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../../mask/safe-text.js';
@@ -35,6 +36,7 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
   const moments = momentsOf(ctx, masker);
   const verdict = kindOf(ctx, findings.map(findingOf));
   const lowest = lowestTolerance(moments);
+  const isEmpty = verdict === 'destroyed' && hasEmptyNodes(cluster?.raw.change.before);
   const optional = (text: string | null | undefined) => (text == null ? null : masker.text(text));
   return {
     findings,
@@ -42,7 +44,9 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
       environment: optional(fleet.environment),
       cluster: cluster === undefined ? say`machines without a cluster resource` : masker.text(cluster.raw.address),
       verdict,
-      headline: headlineOf(verdict, ctx, findings, lowest),
+      headline: isEmpty
+        ? say`the nodes are destroyed, which had no cluster when last observed`
+        : headlineOf(verdict, ctx, findings, lowest),
       engine: { before: optional(cluster?.engineBefore), after: optional(cluster?.engineAfter) },
       voters: { before: ctx.votersBefore, after: ctx.votersAfter },
       lowest_tolerance: lowest === null ? null : Math.max(0, lowest),
@@ -50,6 +54,7 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
       moments: verdict === 'untouched' ? [] : moments.map(withShortfall),
       membership_plan: membershipPlanOf(ctx, masker),
       ...(cluster?.action === 'create' && { settings: describeNewCluster(cluster, masker) }),
+      ...(isEmpty && { empty: true }),
     },
   };
 }

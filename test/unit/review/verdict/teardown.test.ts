@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { render } from '../../../../src/review/index.js';
 import { blueGreen } from '../../../support/review/clusters.js';
 import { codes, destroy, reviewSynthetic } from '../../../support/review/review.js';
 
@@ -19,6 +20,18 @@ describe('the review of a destroy', () => {
     const review = reviewSynthetic(withoutCluster);
     expect([review.decision, codes(review)]).toEqual(['approval', ['QRV-DATA-DESTROYED']]);
     expect(review.quorum).toMatchObject([{ verdict: 'destroyed', voters: { before: 0 } }]);
+  });
+
+  it.each([
+    ['an-id', 3],
+    ['', 0],
+  ])('warns of lost secrets and clients only if the nodes have a cluster (ID "%s")', async (cluster_id, warnings) => {
+    const review = reviewSynthetic(
+      blueGreen().map(({ address, before }) => destroy(address, { ...(before as object), cluster_id })),
+    );
+    const text = await render(review, 'terminal');
+    expect(text.match(/all secrets of the|every client loses|all data on the nodes/g) ?? []).toHaveLength(warnings);
+    expect(review.decision).toBe('approval');
   });
 
   it('still blocks such a plan if it was made with -target', () => {
