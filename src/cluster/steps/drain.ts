@@ -9,6 +9,8 @@ import { awaitOpenRequests } from './open-requests.js';
 
 /** A connection counts as idle after one second, and an upload may take a few. */
 const DRAIN_MS = 5_000;
+/** The agent ends a suspension after 30 s, so each of the two waits of its drain has this limit. */
+const SUSPENDED_WAIT_MS = 10_000;
 const POLL_MS = 200;
 /** Time for a load balancer to notice that a node with an address of its own is not ready. */
 const HEALTH_CHECKS_MS = 5_000;
@@ -20,8 +22,9 @@ const RETURN_MS = 15_000;
  * nodes that take traffic, do not answer or have no packet filter, and reports connections that stay.
  *
  * @param only IDs of the nodes. @default all
+ * @param limitMs for the wait for slow requests, and for the one for connections. @default their own limits
  */
-export async function drainWithdrawn(context: StepContext, only?: readonly string[]): Promise<void> {
+export async function drainWithdrawn(context: StepContext, only?: readonly string[], limitMs?: number): Promise<void> {
   const { access, spec, signal, progress } = context;
   const running = (await access.platform.machines()).filter(({ state }) => state === 'running');
   let remaining = running.map(({ id }) => id).filter((id) => only?.includes(id) ?? true);
@@ -32,13 +35,19 @@ export async function drainWithdrawn(context: StepContext, only?: readonly strin
     return remaining.length === 0 || undefined;
   };
   if (await isDrained(false)) return;
-  // A connection that waits for a slow answer is silent too. One that never gets it must not keep the node.
-  await activeEngine(context)
-    .then((engine) => awaitOpenRequests(context, 'the leader', engine))
-    .catch(() => signal.throwIfAborted());
-  const deadlineMs = DRAIN_MS * slownessOf(spec.settings);
+  await awaitSlowRequests(context, limitMs);
+  const deadlineMs = Math.min(DRAIN_MS * slownessOf(spec.settings), limitMs ?? Infinity);
   if (await waitUntil(() => isDrained(true), { deadlineMs, intervalMs: POLL_MS, signal })) return;
   progress(`clients still have connections to ${remaining.join(', ')}; their next request may fail`);
+}
+
+/** A connection that waits for a slow answer is silent too. One that never gets it must not keep the node. */
+async function awaitSlowRequests(context: StepContext, limitMs?: number): Promise<void> {
+  const limit = limitMs === undefined ? [] : [AbortSignal.timeout(limitMs)];
+  const signal = AbortSignal.any([context.signal, ...limit]);
+  await activeEngine(context)
+    .then((engine) => awaitOpenRequests({ ...context, signal }, 'the leader', engine))
+    .catch(() => context.signal.throwIfAborted());
 }
 
 /** Restarts an engine. If its node has clients and a packet filter, they move to the other nodes, or wait. */
@@ -48,12 +57,15 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
   const restart = () => agent.restart();
   const { admitted, follows, engine, holds_virtual_ip } = await agent.status();
   const hasClients = admitted && !follows && SERVING_CODES.has(engine.health_code ?? 0);
-  if (!hasClients || membersOf(spec).length < 2 || !(await agent.setSuspended(true))) return await restart();
+  if (!hasClients || membersOf(spec).length < 2) return await restart();
+  // A snapshot can take minutes, in which the node should still serve. For the leader, the caller has waited.
+  if (!isLeader) await awaitSlowRequests(context);
+  if (!(await agent.setSuspended(true))) return await restart();
   try {
     const address = await addressOf(context, id);
     const isBalanced = spec.balancer_address !== null && holds_virtual_ip === undefined;
     if (isBalanced && !hasPortBlock(address)) await delay(HEALTH_CHECKS_MS, undefined, { signal });
-    await drainWithdrawn(context, [id]);
+    await drainWithdrawn(context, [id], SUSPENDED_WAIT_MS);
     await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
     if (spec.seal.type === 'shamir') return;
     await (await access.logins.connect('operator', address)).awaitForwarding({ deadlineMs: RETURN_MS, signal });

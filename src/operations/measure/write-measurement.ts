@@ -103,7 +103,7 @@ export class WriteMeasurement {
       policy: { ...POLICIES.none, deadlineMs: POLICIES.none.deadlineMs * slowness },
       connection,
       probe: { ...probe, write },
-      spacingMs: () => (this.#isMoving ? 0 : throttle.pause(0)),
+      spacingMs: () => (this.#isMoving || connection === 'kept' ? 0 : throttle.pause(0)),
       intervalMs: this.#intervalMs,
       // Logins that pile up at the next leader would lengthen the gap for everybody.
       crowdedAt: 1,
