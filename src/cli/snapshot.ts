@@ -208,8 +208,9 @@ function pullCommand(io: CommandIO): Command {
     // Any other directory may be committed on purpose, as a backup.
     const isNewInProject = !existsSync(path) && path.startsWith(`${findProjectDir(io.cwd)}${sep}`);
     const dir = new SnapshotDir(path);
-    const kept = await readStored(access, id, (found) => copyStored(access, found, dir));
-    if (isNewInProject) ignoreInGit(path, ['*']);
+    const kept = await readStored(access, id, (found) => copyStored(access, found, dir)).finally(() => {
+      if (isNewInProject && existsSync(path)) ignoreInGit(path, ['*']);
+    });
     await recorded(io, recordPull(access, kept.manifest));
     const file = dir.archiveOf(kept.manifest.id);
     io.print(json ? JSON.stringify({ ...kept.manifest, file }, null, 2) : file);
