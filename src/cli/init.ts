@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import { refreshReleaseData } from '../engine/index.js';
+import { isRateLimited, refreshReleaseData } from '../engine/index.js';
 import { type CommandIO, privateCaFix, processIO } from '../lib/index.js';
 import { NEWEST_TESTED, shippedReleaseData, supportedMinorOf, supportGap } from '../schema/index.js';
 import { outputOf } from '../terraform/synthesis.js';
@@ -217,8 +217,11 @@ async function startingVersion({ env, note }: Pick<CommandIO, 'env' | 'note'>, s
   const { data, failures } = await refreshReleaseData(['openbao'], Date.now(), { env, signal });
   const failure = failures.get('openbao');
   if (failure && signal.aborted) return fallBack(`the vendor did not answer in ${PATIENCE_MS / 1000} s`);
-  if (failure) return fallBack([failure.message, privateCaFix(failure)].filter(Boolean).join('\n'));
+  // The limit is on the list of releases. The download of a known one still works.
+  if (failure && !isRateLimited(failure))
+    return fallBack([failure.message, privateCaFix(failure)].filter(Boolean).join('\n'));
   const { newest } = supportedMinorOf(tested, data.openbao) ?? data.openbao.supported[0];
-  note(`The stacks start on OpenBao ${newest}, the newest safe patch release.`);
+  const doubt = failure ? ` as of ${data.openbao.as_of}: ${failure.message}` : '';
+  note(`The stacks start on OpenBao ${newest}, the newest safe patch release${doubt}.`);
   return newest;
 }

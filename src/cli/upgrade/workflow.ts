@@ -33,7 +33,10 @@ jobs:
   upgrade:
     runs-on: ubuntu-latest
 ${firstSteps(layout)}
-      - run: |
+      - env:
+          # Runners share their addresses, and so the limit on anonymous requests.
+          GITHUB_TOKEN: \${{ github.token }}
+        run: |
           ${monthly}${manager.quorate} upgrade ${environment} --no-review --json${hasBase ? ' "$@"' : ''} > "$RUNNER_TEMP/upgrade.json"
       - env:
           GH_TOKEN: \${{ secrets.UPGRADE_TOKEN }}

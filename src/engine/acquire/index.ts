@@ -21,7 +21,7 @@ export {
   releaseOfFile,
 } from './plugins/release.js';
 export { type AcquireEvent, describeProgress } from './progress.js';
-export { newestPublished, publishedChangelog } from './published.js';
+export { isRateLimited, newestPublished, publishedChangelog } from './published.js';
 export { parseRelease, releaseName } from './release.js';
 export { openHttp } from './sources/http.js';
 export { RELEASES_FILE, reportedReleases, reportReleases, type StackReleases } from './stack-releases.js';

@@ -10,10 +10,12 @@ import { onMirror, openHttp } from './sources/http.js';
 
 type Options = Pick<AcquireOptions, 'env' | 'mirror' | 'signal'>;
 
+const GITHUB_API = 'https://api.github.com';
+
 /** HashiCorp's list is whole. GitHub's comes in pages, the latest first, and names every file of each release. */
 const LISTS: Readonly<Record<EngineName, string>> = {
   vault: 'https://releases.hashicorp.com/vault/index.json',
-  openbao: 'https://api.github.com/repos/openbao/openbao/releases?per_page=20',
+  openbao: `${GITHUB_API}/repos/openbao/openbao/releases?per_page=20`,
 };
 
 /** A release in a vendor's list. Only GitHub's list has times and notes. */
@@ -106,11 +108,28 @@ function mirrored(
   return onMirror(mirror, `${name}/${file}`);
 }
 
+/** Whether a site has answered with one of the status codes that GitHub uses for its rate limit. */
+export function isRateLimited(error: unknown): boolean {
+  return / answered (403|429)$/.test(reasonOf(error));
+}
+
+/** A token goes only to the API that has issued it: in a job, that may be a GitHub Enterprise Server. */
+function tokenFor(url: string, env: NodeJS.ProcessEnv): string | undefined {
+  const issuer = env['GITHUB_API_URL'] || GITHUB_API;
+  return url.startsWith(`${issuer}/`) ? env['GITHUB_TOKEN'] || env['GH_TOKEN'] : undefined;
+}
+
 async function reading<T>(url: string, { env = process.env, signal }: Options, read: (text: string) => T): Promise<T> {
   const http = await openHttp(env);
   try {
     if (!URL.canParse(url)) throw new Error(`${url} is not a URL`);
-    const text = await (await http.get(url, signal)).body.text();
+    // The token comes second, so that an expired one does no harm below the limit.
+    const { body } = await http.get(url, signal).catch((error: unknown) => {
+      const token = tokenFor(url, env);
+      if (!token || !isRateLimited(error)) throw error;
+      return http.get(url, signal, token);
+    });
+    const text = await body.text();
     try {
       return read(text);
     } catch {
@@ -122,8 +141,8 @@ async function reading<T>(url: string, { env = process.env, signal }: Options, r
     throw new QuorateError(
       'QRT-ENGINE-OFFLINE',
       reasonOf(cause),
-      / answered (403|429)$/.test(reasonOf(cause))
-        ? 'The site may limit requests; GitHub allows an address 60 an hour. Try again later, or set QUORATE_ENGINE_MIRROR.'
+      isRateLimited(cause)
+        ? 'The site may limit requests; GitHub allows an address 60 an hour. Try again later, or set GITHUB_TOKEN or QUORATE_ENGINE_MIRROR.'
         : (privateCaFix(cause) ??
             'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that holds this file.'),
       { cause },

@@ -8,6 +8,8 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
@@ -37,6 +39,19 @@ test('without the vendor the stacks start on the tested release, and the reason 
   const gap = supportGap({ name: 'openbao', version: NEWEST_TESTED.openbao }, shippedReleaseData());
   expect(stderr).toContain(gap ? `${gap.reason}; ${gap.take} is available` : '\nTo get');
   expect(read('stacks/lab.ts')).toContain(`Engine.openbao('${NEWEST_TESTED.openbao}')`);
+});
+
+test('at the rate limit the stacks start on the newest safe release that is known', async () => {
+  const server = createServer((_, response) => response.writeHead(403).end());
+  await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
+  onTestFinished(() => void server.close());
+  write('package.json', '{}');
+  const { port } = server.address() as AddressInfo;
+  const env = { QUORATE_ENGINE_MIRROR: `http://127.0.0.1:${port}`, XDG_CACHE_HOME: dir };
+  const { stderr } = await call(initCommand, dir, ['--yes', '--no-install'], env);
+  expect(stderr).toMatch(/the newest safe patch release as of .* answered 403/);
+  const [, version = ''] = /Engine\.openbao\('(.+?)'/.exec(read('stacks/lab.ts')) ?? [];
+  expect(supportGap({ name: 'openbao', version }, shippedReleaseData())).toBeNull();
 });
 
 test('an empty project gets everything that a deploy needs', async () => {

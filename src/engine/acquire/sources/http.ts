@@ -28,10 +28,13 @@ export class Http {
     private readonly redirect: Dispatcher.DispatcherComposeInterceptor,
   ) {}
 
-  /** @throws SourceUnavailable when the site cannot be reached or has no such file. */
-  async get(url: string, signal: AbortSignal | undefined): Promise<Dispatcher.ResponseData> {
+  /**
+   * @param token a bearer token, which a redirect to another origin does not get
+   * @throws SourceUnavailable when the site cannot be reached or has no such file.
+   */
+  async get(url: string, signal: AbortSignal | undefined, token?: string): Promise<Dispatcher.ResponseData> {
     if (!URL.canParse(url)) throw unreachable(url, new Error('it is not a URL'));
-    const response = await this.#request(new URL(url), signal).catch((error: unknown) => {
+    const response = await this.#request(new URL(url), signal, token).catch((error: unknown) => {
       signal?.throwIfAborted();
       throw unreachable(url, error);
     });
@@ -74,11 +77,16 @@ export class Http {
     await this.#agent?.destroy();
   }
 
-  async #request({ origin, pathname, search }: URL, signal: AbortSignal | undefined): Promise<Dispatcher.ResponseData> {
+  async #request(
+    { origin, pathname, search }: URL,
+    signal?: AbortSignal,
+    token?: string,
+  ): Promise<Dispatcher.ResponseData> {
+    const headers = { ...HEADERS, ...(token && { authorization: `Bearer ${token}` }) };
     this.#agent ??= this.newAgent();
     return await this.#agent
       .compose(this.redirect)
-      .request({ origin, path: pathname + search, method: 'GET', headers: HEADERS, ...(signal ? { signal } : {}) });
+      .request({ origin, path: pathname + search, method: 'GET', headers, ...(signal ? { signal } : {}) });
   }
 }
 

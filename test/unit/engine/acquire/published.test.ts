@@ -3,10 +3,11 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { newestPublished, publishedChangelog } from '../../../../src/engine/index.js';
 
-/** Like GitHub's API, it refuses requests that name no user agent. */
-async function site(files: Readonly<Record<string, unknown>>) {
+/** Like GitHub's API, it refuses requests that name no user agent, or that lack the token. */
+async function site(files: Readonly<Record<string, unknown>>, token?: string) {
   const server = createServer(({ url = '', headers }, response) => {
-    const status = headers['user-agent'] ? (url in files ? 200 : 404) : 403;
+    const isAllowed = headers['user-agent'] && headers.authorization === (token && `Bearer ${token}`);
+    const status = isAllowed ? (url in files ? 200 : 404) : 403;
     response.writeHead(status).end(typeof files[url] === 'string' ? files[url] : JSON.stringify(files[url]));
   });
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
@@ -38,4 +39,14 @@ test("older parts of Vault's changelog are fetched only for versions that need t
   const options = await site({ '/vault/CHANGELOG.md': 'new', '/vault/CHANGELOG-v1.10-v1.15.md': 'old' });
   expect(await publishedChangelog('vault', '1.16.0', options)).toBe('new');
   expect(await publishedChangelog('vault', '1.15.6', options)).toBe('new\nold');
+});
+
+test('a token is sent after a refusal, and only to the API that has issued it', async () => {
+  const files = { '/openbao/index.json': [{ tag_name: 'v2.7.3', prerelease: false }] };
+  const [open, limited] = [await site(files), await site(files, 'token')];
+  for (const { mirror } of [open, limited]) {
+    const env = { GITHUB_TOKEN: 'token', GITHUB_API_URL: mirror };
+    expect(await newestPublished('openbao', { mirror, env })).toBe('2.7.3');
+  }
+  await expect(newestPublished('openbao', { ...limited, env: { GITHUB_TOKEN: 'token' } })).rejects.toThrow('403');
 });
