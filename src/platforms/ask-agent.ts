@@ -72,10 +72,10 @@ export async function healthAt(
 /** An entry cannot be asked like a load balancer of ours: the nodes say which of them it may lead to. */
 export async function entryAsBalancer(
   store: EnvironmentStore,
-  targets: ReadonlyMap<string, Health>,
+  targets: () => Promise<ReadonlyMap<string, Health>>,
 ): Promise<StatusReport['load_balancer']> {
   const address = (await readSpec(store))?.balancer_address ?? null;
   return address === null
     ? null
-    : { address, failing_open: false, targets: [...targets].map(([id, state]) => ({ id, state })) };
+    : { address, failing_open: false, targets: [...(await targets())].map(([id, state]) => ({ id, state })) };
 }

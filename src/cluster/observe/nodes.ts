@@ -39,27 +39,30 @@ export async function observeNodes(
   spec: ClusterSpec,
   opState: OperationState = NO_OP_STATE,
 ): Promise<readonly NodeObservation[]> {
-  const [machines, targets] = await Promise.all([platform.machines(), platform.targets()]);
   const desired = new Set(Object.values(spec.members).map(({ machine_id }) => machine_id));
   const timeoutMs = ANSWER_MS * slownessOf(spec.settings);
-  return await Promise.all(
-    machines.map(async (machine) => {
-      const engine = desired.has(machine.id) || !hasLeft(opState, machine.id);
-      const { status, init, skewMs } = await ask(platform, machine, { engine, timeoutMs });
-      const wanted = nodeConfigurationOf(spec, machine.id, opState);
-      const observed: ObservedNode = {
-        id: machine.id,
-        slot: machine.slot,
-        machine: machine.state,
-        ...(machine.host !== undefined && { host: machine.host }),
-        known: machine.claimed || desired.has(machine.id),
-        report: status && nodeReport(status, init),
-        configuration: status ? configurationState(status, wanted, desired.has(machine.id)) : 'none',
-        target: targetOf(targets, machine.id),
-      };
-      return { machine, status, skewMs, observed };
-    }),
-  );
+  const answerOf = async (machine: MachineView) => {
+    const engine = desired.has(machine.id) || !hasLeft(opState, machine.id);
+    return { machine, ...(await ask(platform, machine, { engine, timeoutMs })) };
+  };
+  const [answers, targets] = await Promise.all([
+    platform.machines().then((machines) => Promise.all(machines.map(answerOf))),
+    platform.targets(),
+  ]);
+  return answers.map(({ machine, status, init, skewMs }) => {
+    const wanted = nodeConfigurationOf(spec, machine.id, opState);
+    const observed: ObservedNode = {
+      id: machine.id,
+      slot: machine.slot,
+      machine: machine.state,
+      ...(machine.host !== undefined && { host: machine.host }),
+      known: machine.claimed || desired.has(machine.id),
+      report: status && nodeReport(status, init),
+      configuration: status ? configurationState(status, wanted, desired.has(machine.id)) : 'none',
+      target: targetOf(targets, machine.id),
+    };
+    return { machine, status, skewMs, observed };
+  });
 }
 
 async function ask(

@@ -204,7 +204,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async balancer(): Promise<StatusReport['load_balancer']> {
-    return await entryAsBalancer(this.owner.store, await this.targets());
+    return await entryAsBalancer(this.owner.store, () => this.targets());
   }
 
   async #known(id: string): Promise<EnrolledMachine> {

@@ -137,7 +137,7 @@ export class StockClient implements PlatformClient {
   }
 
   async balancer(): Promise<StatusReport['load_balancer']> {
-    return await entryAsBalancer(this.owner.store, await this.targets());
+    return await entryAsBalancer(this.owner.store, () => this.targets());
   }
 
   async #protect(id: string, isProtected: boolean): Promise<void> {
