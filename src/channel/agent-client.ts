@@ -63,6 +63,8 @@ const PIECE_TIMEOUT_MS = 30_000;
 const TRANSFER_TIMEOUT_MS = 60 * 60_000;
 /** The agent waits 10 s for its engine's answer, and 5 s each for Vault 2 to open and to close its endpoints. */
 const CEREMONY_TIMEOUT_MS = 25_000;
+/** An agent that admits or withdraws clients waits for two services of root's: the packet filter, and a reload. */
+const ADMISSION_TIMEOUT_MS = 3 * DEFAULT_TIMEOUT_MS;
 /** In base64 this stays below the largest request that an agent accepts. */
 const UPLOAD_BYTES = 512 * 1024;
 
@@ -170,7 +172,8 @@ export class AgentClient extends AgentCalls {
   }
 
   async setAdmitted(admitted: boolean): Promise<void> {
-    await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted } });
+    const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
+    await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted }, timeoutMs });
   }
 
   /** Admits the node as a non-voter, which takes no traffic. */
@@ -184,7 +187,8 @@ export class AgentClient extends AgentCalls {
    * @param shared whether another process may serve its server's port; requests in progress are not awaited then
    */
   async prepareHold(shared: boolean): Promise<boolean> {
-    const known = await this.callIfKnown({ method: 'POST', path: '/v1/hold', body: { shared } });
+    const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
+    const known = await this.callIfKnown({ method: 'POST', path: '/v1/hold', body: { shared }, timeoutMs });
     return known !== null && holdReply.parse(known.answer).prepared;
   }
 
@@ -209,7 +213,8 @@ export class AgentClient extends AgentCalls {
    * False if the node has no packet filter, or an agent of an earlier version.
    */
   async setSuspended(suspended: boolean): Promise<boolean> {
-    return (await this.callIfKnown({ method: 'PUT', path: '/v1/suspended', body: { suspended } })) !== null;
+    const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
+    return (await this.callIfKnown({ method: 'PUT', path: '/v1/suspended', body: { suspended }, timeoutMs })) !== null;
   }
 
   /** How many connections a withdrawn or suspended node still has. Null if it has no packet filter, or an agent of an earlier version. */
