@@ -187,8 +187,7 @@ export class AgentClient extends AgentCalls {
    * @param shared whether another process may serve its server's port; requests in progress are not awaited then
    */
   async prepareHold(shared: boolean): Promise<boolean> {
-    const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
-    const known = await this.callIfKnown({ method: 'POST', path: '/v1/hold', body: { shared }, timeoutMs });
+    const known = await this.callIfKnown({ method: 'POST', path: '/v1/hold', body: { shared } });
     return known !== null && holdReply.parse(known.answer).prepared;
   }
 
