@@ -259,7 +259,7 @@ export const quorumVerdict = z.object({
   stack_changes: z.array(stackChange).optional(),
   /** The main settings of a new cluster, as lines; absent for every other. */
   settings: z.array(safeText).optional(),
-  /** Present if the destroyed nodes had no cluster when last observed: a standby's, or those left by `adopt --leave`. */
+  /** Present if the destroyed nodes had no cluster when last observed, as after `adopt --leave`. */
   empty: z.literal(true).optional(),
 });
 export type QuorumVerdict = z.infer<typeof quorumVerdict>;

@@ -1,3 +1,4 @@
+import { OUTSIDE } from '../../schema/index.js';
 import { field, isRecord, isUnset, stringField } from '../value/json.js';
 import { type Holding, holdingOf } from './holdings.js';
 
@@ -57,7 +58,11 @@ export function outlivesResource(values: unknown): boolean {
   return field(values, 'deletion_policy') === 'ABANDON' || KEPT.some((name) => field(values, name) === true);
 }
 
-/** Whether the nodes of this `quorate_cluster` had no cluster when they were last observed. */
+/**
+ * Whether the nodes of this `quorate_cluster` were empty, and waiting for an adoption, when they were last observed. Another
+ * environment's standby does not count: a review without access cannot see its failover.
+ */
 export function hasEmptyNodes(values: unknown): boolean {
-  return field(values, 'cluster_id') === '';
+  const awaitsAdoption = Boolean(field(values, 'hosts')) && (field(values, 'standby_of') ?? OUTSIDE) === OUTSIDE;
+  return awaitsAdoption && field(values, 'cluster_id') === '';
 }

@@ -23,11 +23,12 @@ describe('the review of a destroy', () => {
   });
 
   it.each([
-    ['an-id', 3],
-    ['', 0],
-  ])('warns of lost secrets and clients only if the nodes have a cluster (ID "%s")', async (cluster_id, warnings) => {
+    [{ cluster_id: 'an-id' }, 3],
+    [{ cluster_id: '', standby_of: 'prod' }, 3],
+    [{ cluster_id: '' }, 0],
+  ])('warns of lost secrets and clients only if the nodes may have a cluster: %j', async (values, warnings) => {
     const review = reviewSynthetic(
-      blueGreen().map(({ address, before }) => destroy(address, { ...(before as object), cluster_id })),
+      blueGreen().map(({ address, before }) => destroy(address, { ...(before as object), hosts: {}, ...values })),
     );
     const text = await render(review, 'terminal');
     expect(text.match(/all secrets of the|every client loses|all data on the nodes/g) ?? []).toHaveLength(warnings);
