@@ -44,7 +44,9 @@ WantedBy=multi-user.target
 function keepingDependents(commands: string): string {
   return `bound=
 for one in $(systemctl show -p BoundBy --value "$unit"); do
-  if systemctl --quiet is-active "$one"; then bound="$bound $one"; fi
+  if systemctl --quiet is-active "$one" || systemctl list-jobs --no-legend "$one" | grep -q ' start '; then
+    bound="$bound $one"
+  fi
 done
 ${commands}
 for one in $bound; do systemctl start --no-block "$one"; done`;
@@ -52,8 +54,9 @@ for one in $bound; do systemctl start --no-block "$one"; done`;
 
 /** Shell text that stops `$unit`, and starts its stand-in. It also replaces the mask of an earlier release. */
 export function installStandIn(api: OldInstallation['api']): string {
-  // The reload comes after the stop, because systemd then no longer knows the unit's KillSignal and ExecStop. The restart
-  // ends a process that somebody has started between the two.
+  // The reload comes after the stop, because systemd then no longer knows the unit's KillSignal and ExecStop. The second
+  // stop ends a process that somebody has started between the two. The start must not ignore dependencies: a bound unit
+  // would not wait for it, and fail.
   return keepingDependents(`mkdir -p "${CONTROL}/$unit.d"
 rm -f ${FILE}
 printf %s ${quotedWord(unitText(api))} | tee ${FILE} > ${DROP_IN}
@@ -61,7 +64,8 @@ systemctl --quiet --no-reload unmask "$unit"
 sync -f ${CONTROL}
 ${STOP} || [ $? = 5 ]
 systemctl daemon-reload
-systemctl --job-mode=ignore-dependencies --no-block restart "$unit"`);
+${STOP}
+systemctl start --no-block "$unit"`);
 }
 
 /** Shell text that removes the stand-in, or the mask of an earlier release, and starts `$unit`. */
