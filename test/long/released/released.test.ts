@@ -97,8 +97,11 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
       const { exitCode, text } = await lab.quorate([...command, lab.environment]);
       expect(exitCode, `${command.join(' ')}: ${text}`).toBe(0);
     }
-    // A new leader's autopilot takes up to 5 s to hear from the standbys, and a plan would wait for them.
-    await expect.poll(() => lab.status(), { timeout: 15_000 }).toMatchObject({ healthy: true });
+    // A plan waits for standbys that the new leader's autopilot has not heard from yet.
+    const { autopilot } = await access.admin(await access.balancer());
+    await expect
+      .poll(() => autopilot.state(), { timeout: 15_000 })
+      .toMatchObject({ healthy: true, failure_tolerance: 1 });
     // The next deploy gives the roles the policies of this version.
     const { exitCode, text } = await lab.quorate(['plan', lab.environment]);
     expect(exitCode, text).toBe(isOutdated ? 2 : 0);
