@@ -1,26 +1,51 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { installStandIn, REMOVE_STAND_IN } from '../../../src/operations/adopt/in-place/stand-in.js';
 import { fileScript } from '../../support/platforms/hosts/existing-cluster.js';
 import { makeServers } from '../../support/platforms/hosts/servers.js';
 import { HAS_RIG, startRig } from '../../support/stock/rig.js';
 
 const SERVICE = '[Service]\nExecStart=/bin/sleep 3600\n';
-const API = { host: '127.0.0.1', port: 8200 };
+const API = { host: '127.0.0.1', port: 8200, tls: null };
+const UNITS = '/etc/systemd/system';
 
-test.runIf(HAS_RIG)('a bound unit returns, although the stand-in has to wait for the port', async () => {
-  const rig = await startRig({ kind: 'nspawn' });
-  onTestFinished(() => rig.stop());
-  await makeServers(rig, ['one']);
+describe.runIf(HAS_RIG)('the stand-in for an old unit', () => {
+  let rig: Awaited<ReturnType<typeof startRig>>;
   const run = (script: string) => rig.run('one', `set -eu; unit=vault.service\n${script}`);
-  const states = () => run('echo $(systemctl is-active vault bound)');
-  await run(`${fileScript('/etc/systemd/system/vault.service', SERVICE)}
-${fileScript('/etc/systemd/system/bound.service', `[Unit]\nBindsTo=vault.service\nAfter=vault.service\n${SERVICE}`)}
-systemctl daemon-reload; systemctl start bound`);
+  const expectStates = (units: string, states: string) =>
+    expect.poll(() => run(`echo $(systemctl is-active ${units})`), { timeout: 20_000 }).toBe(states);
 
-  for (const ending of [REMOVE_STAND_IN, `systemd-run --quiet python3 -m http.server --bind ${API.host} ${API.port}`]) {
+  beforeAll(async () => {
+    rig = await startRig({ kind: 'nspawn' });
+    await makeServers(rig, ['one']);
+    await run(`${fileScript(`${UNITS}/vault.service`, SERVICE)}
+${fileScript(`${UNITS}/bound.service`, `[Unit]\nBindsTo=vault.service\nAfter=vault.service\n${SERVICE}`)}
+${fileScript(`${UNITS}/unseal.service`, SERVICE)}
+systemctl daemon-reload; systemctl start bound`);
+  });
+  afterAll(() => rig?.stop());
+
+  test.each([
+    ['it is removed', REMOVE_STAND_IN],
+    ['the port answers', `systemd-run --quiet python3 -m http.server --bind ${API.host} ${API.port}`],
+  ])('makes a bound unit wait until %s', async (_, ending) => {
     await run(installStandIn(API));
-    await expect.poll(states, { timeout: 10_000 }).toBe('activating inactive');
+    await expectStates('vault bound', 'activating inactive');
     await run(ending);
-    await expect.poll(states, { timeout: 20_000 }).toBe('active active');
-  }
+    await expectStates('vault bound', 'active active');
+  });
+
+  test('starts no unit that the old one wants, unlike the way back', async () => {
+    await run(`systemctl add-wants vault.service unseal.service\n${installStandIn(API)}`);
+    await expectStates('vault bound unseal', 'active active inactive');
+    await run(REMOVE_STAND_IN);
+    await expectStates('vault bound unseal', 'active active active');
+  });
+
+  test('starts although a drop-in requires a masked unit', async () => {
+    await run(`mkdir -p ${UNITS}/vault.service.d
+${fileScript(`${UNITS}/vault.service.d/consul.conf`, '[Unit]\nRequires=consul.service\n')}
+systemctl mask consul.service
+${installStandIn(API)}`);
+    await expectStates('vault bound', 'active active');
+  });
 });

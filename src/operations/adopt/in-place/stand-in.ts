@@ -13,6 +13,8 @@ const WAIT_SECONDS = 30;
 
 /** Leaves the units that require it running. */
 const STOP = 'systemctl --job-mode=ignore-dependencies stop "$unit"';
+/** Starts no other unit, such as one that unseals the old engine. It keeps the order, so that a bound unit waits. */
+const START_ALONE = 'systemctl --job-mode=ignore-requirements start --no-block';
 
 const RESET = [
   ...['EnvironmentFile', 'User', 'Group', 'WorkingDirectory', 'PIDFile'],
@@ -49,14 +51,13 @@ for one in $(systemctl show -p BoundBy --value "$unit"); do
   fi
 done
 ${commands}
-for one in $bound; do systemctl start --no-block "$one"; done`;
+for one in $bound; do ${START_ALONE} "$one"; done`;
 }
 
 /** Shell text that stops `$unit`, and starts its stand-in. It also replaces the mask of an earlier release. */
 export function installStandIn(api: OldInstallation['api']): string {
   // The reload comes after the stop, because systemd then no longer knows the unit's KillSignal and ExecStop. The second
-  // stop ends a process that somebody has started between the two. The start must not ignore dependencies: a bound unit
-  // would not wait for it, and fail.
+  // stop ends a process that somebody has started between the two.
   return keepingDependents(`mkdir -p "${CONTROL}/$unit.d"
 rm -f ${FILE}
 printf %s ${quotedWord(unitText(api))} | tee ${FILE} > ${DROP_IN}
@@ -65,7 +66,7 @@ sync -f ${CONTROL}
 ${STOP} || [ $? = 5 ]
 systemctl daemon-reload
 ${STOP}
-systemctl start --no-block "$unit"`);
+${START_ALONE} "$unit"`);
 }
 
 /** Shell text that removes the stand-in, or the mask of an earlier release, and starts `$unit`. */
