@@ -20,10 +20,14 @@ type DirectApply = { readonly terraform: string; readonly dir: string } | { read
 export function directApplyOf(words: readonly string[]): DirectApply | null {
   const at = words.findIndex((word) => /^(cdkt[fn](-cli)?(@.+)?|terraform|tofu)$/.test(basename(word)));
   const [program, ...args] = at < 0 ? [] : words.slice(at);
-  const [verb = '', ...stacks] = args.filter((word) => !word.startsWith('-'));
-  const appliesNothing = args.some((word) => /^--?(destroy|refresh-only|help)$/.test(word));
-  if (program === undefined || !['deploy', 'apply'].includes(verb) || appliesNothing) return null;
-  if (basename(program).startsWith('cdkt')) return { stacks };
+  if (program === undefined || args.some((word) => /^--?(destroy|refresh-only|help)$/.test(word))) return null;
+  const operands = args.filter((word) => !word.startsWith('-'));
+  if (basename(program).startsWith('cdkt')) {
+    // Unlike Terraform, it accepts options with a separate value before the command.
+    const verb = operands.findIndex((word) => word === 'deploy' || word === 'apply');
+    return verb < 0 ? null : { stacks: operands.slice(verb + 1) };
+  }
+  if (operands[0] !== 'apply') return null;
   return { terraform: program, dir: args.find((word) => word.startsWith('-chdir='))?.replace('-chdir=', '') ?? '.' };
 }
 
