@@ -58,11 +58,10 @@ export function outlivesResource(values: unknown): boolean {
   return field(values, 'deletion_policy') === 'ABANDON' || KEPT.some((name) => field(values, name) === true);
 }
 
-/**
- * Whether the nodes of this `quorate_cluster` were empty, and waiting for an adoption, when they were last observed. Another
- * environment's standby does not count: a review without access cannot see its failover.
- */
+/** Whether the nodes of this `quorate_cluster` were empty, and waiting for an adoption, when they were last observed. */
 export function hasEmptyNodes(values: unknown): boolean {
   const awaitsAdoption = Boolean(field(values, 'hosts')) && (field(values, 'standby_of') ?? OUTSIDE) === OUTSIDE;
-  return awaitsAdoption && field(values, 'cluster_id') === '';
+  // A refresh of empty nodes clears both. A review without access, which cannot see an adoption, does not.
+  const isObserved = ['membership_plan', 'auth_contents'].every((name) => field(values, name) == null);
+  return awaitsAdoption && isObserved && field(values, 'cluster_id') === '';
 }

@@ -48,3 +48,11 @@ test.each([
   expect(headline).toMatch(/^vault 1.19.0 → 1.21.4 · 3 machines replaced, quorum kept: lowest tolerance 1/);
   expect(decision).toBe('changes');
 });
+
+test('servers that waited for an adoption are not called empty, because it needs no commit', async () => {
+  const props = PLATFORM_EDITS.find(([one]) => one === 'hosts')?.[1];
+  const before = clusterStack({ ...props, standbyOf: 'outside', deletionProtection: false });
+  using pair = new OfflinePair(before, { terraform: before.terraform, provider: before.provider });
+  const { findings } = await pair.offline();
+  expect(findings.map(({ detail }) => detail).join()).toContain('all secrets of the cluster are lost');
+});
