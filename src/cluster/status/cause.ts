@@ -181,5 +181,11 @@ export function withCause(cause: Problem | null, problems: readonly Problem[]): 
   if (cause === null) return [...problems];
   const follows = (code: string) =>
     SYMPTOMS.has(code) || (LOOKS_CUT_OFF.includes(cause.code) && OF_SURVIVORS.has(code));
-  return [cause, ...problems.map((problem) => (follows(problem.code) ? { ...problem, fix: cause.fix } : problem))];
+  const explained = (problem: Problem) => ({
+    ...problem,
+    fix: cause.fix,
+    // The old installation may well serve.
+    ...(cause.code === 'QRT-JOINING' && problem.code === 'QRT-NO-LEADER' && { message: 'no node is active' }),
+  });
+  return [cause, ...problems.map((problem) => (follows(problem.code) ? explained(problem) : problem))];
 }

@@ -30,6 +30,8 @@ test.runIf(HAS_RIG)(
 
     await site.unnoticed(() => site.succeeds('adopt prod --leave'));
     await logs(/QRT-JOINING/);
+    const { problems } = JSON.parse((await site.type('status prod --json', { onLine: () => undefined })).stdout);
+    expect(problems).toContainEqual(expect.objectContaining({ code: 'QRT-NO-LEADER', message: 'no node is active' }));
     expect(await site.units()).toEqual(['enabled running']);
     await site.unnoticed(() => site.succeeds(ADOPT));
 
