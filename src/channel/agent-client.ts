@@ -178,7 +178,8 @@ export class AgentClient extends AgentCalls {
 
   /** Admits the node as a non-voter, which takes no traffic. */
   async follow(): Promise<void> {
-    await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted: true, follows: true } });
+    const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
+    await this.call({ method: 'PUT', path: '/v1/admitted', body: { admitted: true, follows: true }, timeoutMs });
   }
 
   /**

@@ -166,7 +166,7 @@ export {
 export { drainWithdrawn } from './steps/drain.js';
 export { whileHolding } from './steps/hold-clients.js';
 export { correctSettings } from './steps/keep-settings.js';
-export { stepDown } from './steps/leadership.js';
+export { stepDown, stepDownIfActive } from './steps/leadership.js';
 export { listAs, remove } from './steps/membership.js';
 export { awaitOpenRequests } from './steps/open-requests.js';
 export { revokeForGood, setUp } from './steps/secure.js';

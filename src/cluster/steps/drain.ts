@@ -68,7 +68,8 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
     await drainWithdrawn(context, [id], SUSPENDED_WAIT_MS);
     await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
     if (spec.seal.type === 'shamir') return;
-    await (await access.logins.connect('operator', address)).awaitForwarding({ deadlineMs: RETURN_MS, signal });
+    const deadlineMs = RETURN_MS * slownessOf(spec.settings);
+    await (await access.logins.connect('operator', address)).awaitForwarding({ deadlineMs, signal });
   } finally {
     await agent.setSuspended(false);
   }

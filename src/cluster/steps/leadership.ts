@@ -65,12 +65,7 @@ async function prepareStepDown(
   const others = voters.filter(({ node_id }) => node_id !== id).map((voter) => nodeAt(voter.address));
   return async () => {
     const askedAt = performance.now();
-    try {
-      await engine.stepDown({ onlySelf: true });
-    } catch (error) {
-      if (error instanceof EngineError && (await engine.health()).code !== 200) return null;
-      if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
-    }
+    if (!(await stepDownIfActive(engine))) return null;
     const client = await logins.connect('operator', address);
     if (!(await isBlocked(context, client, others, quorumOf(voters.length)))) return { askedAt, restarted: false };
     context.progress(`${id} is blocked and has not given up leadership: restarting its engine`);
@@ -79,6 +74,17 @@ async function prepareStepDown(
     await agent.restart({ kill: true }).catch((error: unknown) => context.progress(reasonOf(error)));
     return { askedAt, restarted: true };
   };
+}
+
+/** Asks this engine, and no other, to step down. False if it is not the active node. A lost reply counts as delivered. */
+export async function stepDownIfActive(engine: EngineClient): Promise<boolean> {
+  try {
+    await engine.stepDown({ onlySelf: true });
+  } catch (error) {
+    if (error instanceof EngineError && (await engine.health()).code !== 200) return false;
+    if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
+  }
+  return true;
 }
 
 /** Waits until a node is active, or its setup should have ended. Unlike an observation, this asks nobody for the leader. */

@@ -6,6 +6,7 @@ import {
   type JoiningRecord,
   listAs,
   STEP_DOWN_SLEEP,
+  stepDownIfActive,
   whileHolding,
 } from '../../cluster/index.js';
 import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine/index.js';
@@ -203,7 +204,7 @@ export async function withOtherLeader(ctx: RunContext, adoption: Located, node: 
   let view = await observe();
   if (view.leader !== node) return view;
   view = await readyToMove(ctx, adoption, node);
-  if (view.leader === node) await withClientsHeld(ctx, adoption, view, { run: () => view.engine.stepDown() });
+  if (view.leader === node) await withClientsHeld(ctx, adoption, view, { run: () => stepDownIfActive(view.engine) });
   const next = async () => {
     const observed = await observe();
     return observed.leader === node ? undefined : observed;
@@ -224,9 +225,9 @@ export async function withClientsHeld(
   ctx: RunContext,
   { cluster }: Pick<Located, 'cluster'>,
   { leader, members }: MixedView,
-  { run, stops = false }: { readonly run: () => Promise<void>; readonly stops?: boolean },
+  { run, stops = false }: { readonly run: () => Promise<unknown>; readonly stops?: boolean },
 ): Promise<void> {
-  if (!cluster.isInPlace) return await run();
+  if (!cluster.isInPlace) return void (await run());
   const others = cluster.oldServers
     .map(({ node, record, engine }) => ({ alongside: node.id, id: record.nodeId, engine }))
     .filter((other) => members.some(({ id }) => id === other.id));
