@@ -21,12 +21,14 @@ const ABANDONED_MS = 10_000;
  * Runs a binary in a chroot. A network namespace does not isolate files and unix sockets: without this, the engine
  * would append to the host's audit log, write to its syslog, and reach its databases. There is no `/proc`, whose links
  * lead outside. Arguments: root, binary, directories of plugins and keys, then those of the binary.
+ *
+ * Only a separate remount keeps flags such as the `nosuid` of /dev/shm, which a user namespace may not drop.
  */
 const JAIL = `set -e
 root=$1 program=$2 plugins=$3 keys=$4; shift 4; PATH=$PATH:/usr/sbin:/sbin
 mkdir -p "$root/dev" "$root/etc" "$root/tmp" "$root/program"
 read -r pid _ </proc/self/stat; echo "$pid" >"$root/../engine.pid"
-folder() { mkdir -p "$root$2"; mount --rbind -o ro "$1" "$root$2"; }
+folder() { mkdir -p "$root$2"; mount --rbind "$1" "$root$2"; mount -o remount,bind,ro "$root$2"; }
 file() { touch "$root$2"; mount --bind "$1" "$root$2"; }
 for name in /usr /bin /lib /lib64 /nix/store /etc/ssl /etc/pki /etc/ca-certificates; do
   [ ! -d $name ] || folder $name $name
