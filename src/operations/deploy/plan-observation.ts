@@ -33,6 +33,7 @@ import {
   withCluster,
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
+import { hasPeerSeal } from '../../schema/index.js';
 import { isDenied } from '../../state/index.js';
 import { statusFromOutside } from './status-without-agent.js';
 
@@ -59,8 +60,8 @@ interface Special {
 
 /**
  * Observes the last deployed cluster and its settings for a plan, with the observer's login that the last operation
- * wrote. That login cannot change anything; the login of deploys is only used without a valid one. Undefined before the
- * first deploy.
+ * wrote. That login cannot change anything; the login of deploys is only used without a valid one, or if no engine with a
+ * peer seal answers. Undefined before the first deploy.
  */
 export async function observeForPlan(environment: Environment): Promise<PlanObservation | undefined> {
   const { store } = environment;
@@ -68,21 +69,34 @@ export async function observeForPlan(environment: Environment): Promise<PlanObse
   if (!spec) return undefined;
   const access = await readPlanningAccess(store);
   if (access && access.cluster === spec.name && Date.parse(access.observer.not_after) > Date.now()) {
-    const observation = await observeReadOnly(environment, spec, access);
-    if (observation) return { spec, ...observation, as: 'observer' };
+    const seen = await observeReadOnly(environment, spec, access);
+    if (seen) {
+      const fromAgents = mayLackKey(spec, seen.observation)
+        ? await observeAsDeployer(environment).catch(() => null)
+        : null;
+      return { spec, ...seen, observation: fromAgents ?? seen.observation, as: 'observer' };
+    }
   }
   try {
-    return {
-      spec,
-      observation:
-        (await observeWithSettings({ ...environment, working: new UnsavedLogins(store) }))?.observation ?? null,
-      as: 'deployer',
-      special: null,
-    };
+    return { spec, observation: await observeAsDeployer(environment), as: 'deployer', special: null };
   } catch (error) {
     if (isDenied(error)) return { spec, observation: null, as: 'deployer', special: null };
     throw error;
   }
+}
+
+/** Without the key of its peer seal, no engine runs. Only the agents can tell that from a broken network. */
+function mayLackKey(spec: ClusterSpec, observation: Observation | null): boolean {
+  const nodes = observation?.observed.nodes ?? [];
+  return (
+    hasPeerSeal(spec) && nodes.every(({ report }) => !report) && nodes.some(({ machine }) => machine === 'running')
+  );
+}
+
+async function observeAsDeployer(environment: Environment): Promise<Observation | null> {
+  return (
+    (await observeWithSettings({ ...environment, working: new UnsavedLogins(environment.store) }))?.observation ?? null
+  );
 }
 
 /** A login that is renewed for a plan is not kept: plans write nothing. */
