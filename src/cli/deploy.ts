@@ -107,10 +107,15 @@ async function deploy(io: CommandIO, name: string, options: Options): Promise<nu
   // The constructs read it during synthesis, in another process.
   if (options.local) process.env[LOCAL_COPY] = '1';
   const open = () => environmentOf(io.cwd, plannedEnvironment(name, process.env));
-  return await withDeployLock(open, io.note, () => planAndApply(io, name, options));
+  return await withDeployLock(open, io.note, (release) => planAndApply(io, name, options, release));
 }
 
-async function planAndApply(io: CommandIO, name: string, options: Options): Promise<number> {
+async function planAndApply(
+  io: CommandIO,
+  name: string,
+  options: Options,
+  releaseLock: () => Promise<void>,
+): Promise<number> {
   const environment = plannedEnvironment(name, process.env);
   const approved = options.approved === undefined ? null : readApproved(options.approved, name);
   const asks = approved === null && !options.autoApprove;
@@ -142,21 +147,28 @@ async function planAndApply(io: CommandIO, name: string, options: Options): Prom
       await (await import('./deploy/shared-store.js')).checkSharedStore(io, stack);
     },
   });
-  const end = async (result: DeployResult, applied?: Applied) =>
-    options.isStep && (result === 'applied' || result === 'nothing')
-      ? EXIT.done
-      : tell(io, options.json, {
-          name,
-          review,
-          result,
-          isLab: isNewLab(plan),
-          firstSteps: result === 'applied' && !options.rebuildState ? await firstStepsOf(io, environment, plan) : [],
-          applied,
-          outputs: applied?.outputs ?? outputsOf(plan),
-        });
+  let finishSetUp: Awaited<ReturnType<typeof unfinishedSetUp>> = null;
+  const end = async (result: DeployResult, applied?: Applied) => {
+    const hasSucceeded = result === 'applied' || result === 'nothing';
+    if (options.isStep && hasSucceeded) return EXIT.done;
+    const isFirst = result === 'applied' && !options.rebuildState;
+    const firstSteps = isFirst ? await firstStepsOf(io, environment, plan, finishSetUp !== null) : [];
+    const setUp = hasSucceeded && finishSetUp ? await releaseLock().then(finishSetUp) : undefined;
+    return await tell(io, options.json, {
+      name,
+      review,
+      result: setUp?.failure ? 'failed' : result,
+      isLab: isNewLab(plan),
+      firstSteps,
+      setUp,
+      applied,
+      outputs: applied?.outputs ?? outputsOf(plan),
+    });
+  };
   try {
     // Terraform cannot apply a plan that has errors. They have been shown already.
     if (plan.complaint !== null) return await end('failed');
+    if (!options.isStep) finishSetUp = await unfinishedSetUp(io, plan);
     if (review.decision === 'nothing' && options.destroy) {
       const { assertNothingToDestroy } = await import('./deploy/still-running.js');
       await assertNothingToDestroy(io, environment, plan.configurationFile);
@@ -194,16 +206,29 @@ async function planAndApply(io: CommandIO, name: string, options: Options): Prom
   }
 }
 
+/** What follows the apply, if the store is not on the stack's operations host yet. */
+async function unfinishedSetUp(io: CommandIO, plan: StackPlan) {
+  if (!readFileSync(plan.configurationFile, 'utf8').includes('"quorate_service"')) return null;
+  const { finishDeploy, unfinishedService } = await import('./deploy/set-up.js');
+  const service = unfinishedService(io, plan);
+  return service && (() => finishDeploy(io, service, plan));
+}
+
 function isNewLab(plan: StackPlan): boolean {
   return newCustodyOf(plan)?.type === 'lab' && isOnThisComputer(plan);
 }
 
 /** A deploy that fails leaves no cluster in the state, so the one that creates it there is the first successful one. */
-async function firstStepsOf(io: CommandIO, name: string, plan: StackPlan): Promise<readonly string[]> {
+async function firstStepsOf(
+  io: CommandIO,
+  name: string,
+  plan: StackPlan,
+  hasSetUp: boolean,
+): Promise<readonly string[]> {
   if (newCustodyOf(plan) === undefined) return [];
   const { firstSteps } = await import('./deploy/first-steps.js');
   // The deploy has succeeded, whatever happens here.
-  return await firstSteps(io, name, plan, isNewLab(plan)).catch((error: unknown) => [
+  return await firstSteps(io, name, plan, isNewLab(plan), hasSetUp).catch((error: unknown) => [
     `\nThe next steps cannot be shown: ${reasonOf(error)}`,
   ]);
 }

@@ -8,6 +8,7 @@ import { type Finding, fail, ok } from './doctor/finding.js';
 import { checkIssuers } from './doctor/issuers.js';
 import { checkNodeUrls } from './doctor/node-urls.js';
 import { checkRecovery } from './doctor/recovery.js';
+import { checkService } from './doctor/service.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 interface DoctorOptions {
@@ -37,7 +38,14 @@ export function doctorCommand(io: CommandIO = processIO): Command {
           checkNodeUrls(surroundings),
           checkIssuers(surroundings, issuer, (text) => io.note(text)),
         ]);
-        const checks = [...ofHost, ...findings, ...ofUrls, ...ofIssuers, ...ofRecovery];
+        const checks = [
+          ...ofHost,
+          ...findings,
+          ...ofUrls,
+          ...ofIssuers,
+          ...(await checkService(surroundings)),
+          ...ofRecovery,
+        ];
         const ready = checks.every(({ result }) => result !== 'fail');
         const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
         if (json) io.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));

@@ -81,11 +81,12 @@ function render({
 function restoreDrillCommand(io: CommandIO): Command {
   const command = environmentCommand('restore')
     .description('restore the newest snapshot into an isolated copy, check that all data is there, and remove the copy')
-    .summary('verify that the newest snapshot can be restored');
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
+    .summary('verify that the newest snapshot can be restored')
+    .option('--from-copy', 'read the snapshot from its copy outside the cluster', false);
+  return dayTwoOptions(command).action((name: string, options: DayTwoOptions & { readonly fromCopy: boolean }) =>
     runDayTwo(io, name, options, {
       kind: 'drill-restore',
-      prepare: (environment) => restoreDrillJob(environment),
+      prepare: (environment) => restoreDrillJob(environment, { fromCopy: options.fromCopy }),
       render: renderDrill,
     }),
   );

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type Environment, environmentOf, findProjectDir } from '../environment/index.js';
+import { type Environment, environmentOf, findProjectDir, notDeployed } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
 import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
@@ -8,6 +8,8 @@ import { assertReadableBy, serviceOf, writeService } from '../operations/heal/se
 import { hostingOf } from '../operations/reboot/reboot.js';
 import { defaultFormat, postTest, readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/routine/notify.js';
 import { Routine } from '../operations/routine/routine.js';
+import { readStatus } from '../operations/status/status.js';
+import { QuorateError } from '../schema/index.js';
 import { EXIT, environmentCommand, numberOf, runCommand, withExitCodes } from './exit.js';
 
 const MINUTE_MS = 60_000;
@@ -21,6 +23,9 @@ interface Options {
   readonly window?: HealingRules['window'];
   readonly watch: boolean;
   readonly install: boolean;
+  readonly check: boolean;
+  readonly unseal: boolean;
+  readonly fromCopy: boolean;
   readonly routine: boolean;
   readonly interval: number;
   readonly reboot: boolean;
@@ -47,6 +52,7 @@ export function healCommand(io: CommandIO = processIO): Command {
     )
     .option('--most <number>', 'maximum number of machines to replace within an hour', count, 3)
     .option('--window <from-to>', 'time for reboots, and for replacements that can wait (UTC, 22:00-05:00)', windowOf)
+    .option('--unseal', 'give a peer seal its key after all servers have lost power', false)
     .option('--watch', 'repeat --routine until Ctrl-C', false)
     .option('--interval <seconds>', 'time between two checks', numberOf('seconds', 1, 3_600), 30)
     .option('--routine', 'also do the routine work that is due, for a scheduled job', false)
@@ -56,6 +62,7 @@ export function healCommand(io: CommandIO = processIO): Command {
         .argParser(numberOf('days', 0, 366))
         .default(7),
     )
+    .addOption(ofRoutine('--from-copy', 'in a drill, restore the copy outside the cluster').default(false))
     .addOption(ofRoutine('--webhook-file <file>', 'file with a URL to post to when a problem begins or ends'))
     .addOption(
       new Option(
@@ -67,6 +74,11 @@ export function healCommand(io: CommandIO = processIO): Command {
       ofRoutine('--heartbeat-file <file>', 'file with a URL to request after every check that saw the cluster'),
     )
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
+    .addOption(
+      new Option('--check', 'only test the access to every node, and the webhook')
+        .default(false)
+        .conflicts(['install', 'watch']),
+    )
     .addHelpText('after', HELP)
     .action((name: string, options: Options, self: Command) => {
       if (options.reboot && !options.window)
@@ -85,7 +97,7 @@ function ofRoutine(flags: string, description: string): Option {
 }
 
 async function run(io: CommandIO, environment: Environment, options: Options): Promise<number> {
-  const { patience, most, window = null, reboot, drillEvery, webhookFile, heartbeatFile } = options;
+  const { patience, most, window = null, reboot, unseal, fromCopy, drillEvery, webhookFile, heartbeatFile } = options;
   const urlIn = (option: string, file?: string) =>
     file === undefined ? undefined : readUrl(option, resolve(io.cwd, file));
   const url = await urlIn('--webhook-file', webhookFile);
@@ -94,7 +106,16 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   // A running service has to outlast a store that is down.
   if (reboot && !options.watch) await hostingOf(environment);
   if (options.install) return await install(io, environment, options, webhook);
-  const rules = { patienceMs: patience * MINUTE_MS, mostPerHour: most, window, reboot, drillMs: drillEvery * DAY_MS };
+  if (options.check) return await check(io, environment, webhook);
+  const rules = {
+    unseal,
+    fromCopy,
+    patienceMs: patience * MINUTE_MS,
+    mostPerHour: most,
+    window,
+    reboot,
+    drillMs: drillEvery * DAY_MS,
+  };
   const codes = { ...EXIT, waiting: EXIT.done, suspended: EXIT.done, refused: REFUSED };
   if (!options.watch && !options.routine) return codes[await heal(io, environment, rules)];
   const routine = new Routine(io, environment, rules, recipients);
@@ -103,6 +124,28 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
     await routine.watch(options.interval * 1_000, signal);
     return EXIT.done;
   });
+}
+
+/** @throws QuorateError `QRT-UNREACHABLE`, `QRT-NOTIFY` */
+async function check({ note }: CommandIO, environment: Environment, webhook: Webhook | undefined): Promise<number> {
+  const status = await readStatus(environment);
+  if (!status) throw notDeployed(environment);
+  const silent = status.nodes.filter(({ state }) => state === 'unknown').map(({ id }) => id);
+  if (silent.length > 0) {
+    const causes = status.problems.map(({ message }) => message).join('\n');
+    throw new QuorateError('QRT-UNREACHABLE', `there is no answer from ${silent.join(', ')}`, causes);
+  }
+  note(`${environment.name}: the state of all ${status.nodes.length} nodes is known`);
+  if (!webhook) return EXIT.done;
+  const failure = await postTest(webhook, environment.name);
+  if (failure !== null)
+    throw new QuorateError(
+      'QRT-NOTIFY',
+      `the webhook did not accept a test message (${failure})`,
+      'Check its URL and its format.',
+    );
+  note('the webhook accepted a test message');
+  return EXIT.done;
 }
 
 /** Writes the service; to start it is left to a person, who sees the file first. */
@@ -124,6 +167,8 @@ async function install(
       ...(window ? ['--window', `${timeOf(window.from)}-${timeOf(window.to)}`] : []),
       ...['--interval', `${options.interval}`, '--drill-every', `${options.drillEvery}`],
       ...(options.reboot ? ['--reboot'] : []),
+      ...(options.unseal ? ['--unseal'] : []),
+      ...(options.fromCopy ? ['--from-copy'] : []),
       ...(webhookFile ? ['--webhook-file', resolve(cwd, webhookFile)] : []),
       ...(webhookFormat ? ['--webhook-format', webhookFormat] : []),
       ...(heartbeatFile ? ['--heartbeat-file', resolve(cwd, heartbeatFile)] : []),

@@ -32,7 +32,10 @@ export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd:
   const { HostShell } = await import('../drivers/index.js');
   const { findProjectDir, openEnvironment } = await import('../environment/index.js');
   const project = findProjectDir(cwd);
-  await HostShell.logInFirst(hosts, project);
+  await HostShell.logInFirst(
+    [...hosts, ...Object.values(outsideHostsIn(configuration)).flatMap((one) => one ?? [])],
+    project,
+  );
   const name = withMachines.safeParse(configuration).data?.resource.quorate_hosted_machine.machines.environment;
   if (name === undefined) return;
   const site: HostsSite = { type: 'hosts', services: true };
@@ -55,4 +58,19 @@ export function serversIn(configuration: unknown): { readonly host: Host; readon
     const own = listed.find(({ address }) => address === one.address)?.node_addresses.find(hasPortBlock);
     return own === undefined ? [] : { host: one, ip: ipOf(own) };
   });
+}
+
+const declared = z.object({ host: z.looseObject({}) });
+const withSetUp = z.object({
+  resource: z.object({
+    quorate_service: z.object({ service: declared }).optional(),
+    quorate_backup_server: z.object({ backup: declared }).optional(),
+  }),
+});
+
+/** The operations host and the backup server of a synthesized stack. */
+export function outsideHostsIn(configuration: unknown): Record<'operations' | 'backup', Host | undefined> {
+  const { quorate_service, quorate_backup_server } = withSetUp.safeParse(configuration).data?.resource ?? {};
+  const hostOf = (one?: z.infer<typeof declared>) => host.safeParse({ ...UNSET, ...one?.host }).data;
+  return { operations: hostOf(quorate_service?.service), backup: hostOf(quorate_backup_server?.backup) };
 }

@@ -30,7 +30,8 @@ import {
 } from './init/packages.js';
 import { TEMPLATES } from './init/platform-stacks.js';
 import { reviewWorkflow } from './init/review-workflow.js';
-import { type TargetOptions, targetOf } from './init/target.js';
+import { assertComplete } from './init/set-up.js';
+import { additionsTo, type TargetOptions, targetOf } from './init/target.js';
 
 /** How long the vendor may take. */
 const PATIENCE_MS = 10_000;
@@ -54,8 +55,24 @@ export function initCommand(io: CommandIO = processIO): Command {
     'write the stack prod for 1, 3, 5 or 7 servers: [ssh://][user@]host[:port], separated by commas or spaces',
   ).argParser((word: string, before = '') => `${before} ${word}`);
   const platform = new Option('--platform <name>', 'write the stack prod for this platform');
+  const ofServers = (flags: string, description: string) =>
+    new Option(flags, description).conflicts(['platform', 'withConfiguration']);
   const command = new Command('init')
     .addOption(hosts.conflicts(['platform', 'withConfiguration']))
+    .addOption(
+      ofServers('--holders <paths...>', "with --hosts: the share holders' public PGP keys, or directories of them"),
+    )
+    .addOption(ofServers('--ops <host>', 'a further server for the shared store and the service'))
+    .addOption(
+      ofServers(
+        '--backup <place>',
+        'a further server for snapshots, s3://BUCKET?region=REGION or https://ENDPOINT/BUCKET',
+      ),
+    )
+    .option('--backup-credentials-file <file>', 'AWS credentials file for that bucket')
+    .option('--webhook-file <file>', 'file with a URL to which the service posts problems')
+    .option('--heartbeat-file <file>', 'file with a URL that the service requests after every check')
+    .option('--unseal', 'let the service unseal the cluster after all its servers have lost power')
     .addOption(platform.choices(Object.keys(TEMPLATES)).conflicts('withConfiguration'))
     .addOption(
       new Option('--cdk <name>', 'CDKTF, or its fork CDK Terrain').choices(['cdktf', 'cdktn']).default('cdktf'),
@@ -63,13 +80,21 @@ export function initCommand(io: CommandIO = processIO): Command {
     .option('--yes', 'ask nothing; with --hosts, accept unknown host keys and hold the key shares alone', false)
     .option('--with-configuration', 'also give the lab a stack for secrets engines, logins and their policies', false)
     .option('--no-install', 'list missing packages instead of installing them')
-    .action((options: InitOptions) => runCommand(io, EXIT.failed, () => initialize(io, options)));
+    .action((options: InitOptions, self: Command) => {
+      if (options.holders && !options.hosts) self.error('error: --holders needs --hosts');
+      return runCommand(io, EXIT.failed, () => initialize(io, options));
+    });
   return withExitCodes(command, { 0: 'done', 1: 'failed; it can be repeated' });
 }
 
 async function initialize(io: CommandIO, options: InitOptions): Promise<number> {
   const { cwd } = io;
   const exists = (name: string) => existsSync(join(cwd, name));
+  assertComplete(options);
+  if ((options.ops ?? options.backup) !== undefined && (options.hosts === undefined || exists('stacks/prod.ts'))) {
+    io.print((await additionsTo(io, options, packageManagerOf(cwd).run)).join('\n'));
+    return EXIT.done;
+  }
   const isEmpty = (options.hosts ?? options.platform) !== undefined && !exists('package.json');
   const known = isEmpty ? NEW_PACKAGE.content : readPackage(cwd);
   const forked = options.cdk === 'cdktn' ? withFork(known) : null;
@@ -111,6 +136,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
     writeFileSync(join(cwd, name), text, { flag: 'wx' });
     io.print(`wrote ${name}`);
   }
+  await target?.storeSecrets?.();
   if (forked)
     writeFileSync(
       join(cwd, 'package.json'),

@@ -1,12 +1,9 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { recordExport } from '../operations/backup/records.js';
-import { peerSealShares } from '../operations/keys/peer-seal.js';
-import { type KeysReport, readKeys, readShares } from '../operations/keys/report.js';
+import { type KeysReport, readKeys } from '../operations/keys/report.js';
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
-import { recorded } from './backup-record.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
@@ -15,7 +12,7 @@ import { decryptCommand } from './keys/decrypt.js';
 import { rotateCommand } from './keys/rotate.js';
 import { verifyCommand } from './keys/verify.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
-import { writeShares } from './unseal/write-shares.js';
+import { exportShares } from './unseal/write-shares.js';
 
 /** `quorate keys status|rotate|rekey|verify|ssh|export|decrypt|credentials|root ENV` */
 export function keysCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
@@ -101,14 +98,7 @@ function exportCommand(io: CommandIO): Command {
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
       runOnDeployed(io, name, async ({ environment, spec }) => {
-        const kept = await readShares(environment, spec, options.new);
-        const peers = options.new ? null : await peerSealShares(environment, spec);
-        const dir = resolve(io.cwd, options.to);
-        const files = [
-          ...(await writeShares(dir, 'share', kept)),
-          ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
-        ];
-        await recorded(io, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
+        const files = await exportShares(io, { environment, spec }, resolve(io.cwd, options.to), options.new);
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
         io.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
       }),

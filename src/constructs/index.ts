@@ -36,7 +36,14 @@ export { HaCluster } from './ha-cluster.js';
 export type { HaClusterProps } from './ha-cluster-props.js';
 export type { RolloutHookProps } from './hook.js';
 export type { HostsPlatform } from './hosts/platform.js';
-export type { HostProps, HostsPlatformProps, LoopbackListenerProps } from './hosts/props.js';
+export type {
+  BackupServerProps,
+  HostProps,
+  HostsPlatformProps,
+  LoopbackListenerProps,
+  OperationsHostProps,
+  OutsideServerProps,
+} from './hosts/props.js';
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
 export { Administrators, type AdministratorsProps, administratorsOf } from './logins/administrators.js';

@@ -45,7 +45,7 @@ export {
 } from './working/operator-identity.js';
 export { keepSealCredentials, sealCredentials, storedCredentials } from './working/seal-credentials.js';
 export { ensureStaticSealKey, staticSealKeys } from './working/seal-keys.js';
-export { storageCredentials } from './working/storage-credentials.js';
+export { assertStorageCredentials, storageCredentials } from './working/storage-credentials.js';
 export { isProbe, movedError, TOMBSTONE, WorkingStore } from './working/working-store.js';
 export { selfSigned } from './x509/authority.js';
 export { isBoundTo } from './x509/extensions.js';

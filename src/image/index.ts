@@ -8,7 +8,7 @@ export { customize } from './machine/customize.js';
 export { bakeDisk } from './machine/disk.js';
 export { CLEAN_SCRIPT, FINDINGS_SCRIPT } from './machine/hygiene.js';
 export { type InstalledFile, serviceFiles } from './machine/installed-files.js';
-export { type NodeProgram, nodeProgram } from './machine/node-runtime.js';
+export { type NodeProgram, nodeFile, nodeProgram } from './machine/node-runtime.js';
 export { manifestOf, programsIn, programsOf, runtimeFor } from './machine/programs.js';
 export { type ProgramFile, provision } from './machine/provision.js';
 export { downloadOn, putOn, type Runner, runOn, waitForSession } from './machine/remote.js';

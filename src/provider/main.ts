@@ -17,6 +17,7 @@ import { member } from './resources/member.js';
 import { operator } from './resources/operator.js';
 import { preflight } from './resources/preflight.js';
 import { seal } from './resources/seal.js';
+import { backupServer, service } from './resources/set-up.js';
 import { slots } from './resources/slots.js';
 import { stockMachine } from './resources/stock-machine.js';
 import { storageLock } from './resources/storage-lock.js';
@@ -40,7 +41,9 @@ const provider = defineProvider({
     member,
     loadBalancer,
     attachment,
+    backupServer,
     cluster,
+    service,
   ].map((resource) => guardedBy(ownership, resource)),
 });
 

@@ -16,6 +16,7 @@ export * from './release-data.js';
 export { terraformToolOf } from './resources/provider.js';
 export * from './seal-plugin.js';
 export * from './seconds.js';
+export * from './set-up.js';
 export * from './site.js';
 export * from './stand-ins.js';
 export * from './status-report.js';

@@ -8,7 +8,15 @@ export const URL_SECRET = 'only-the-file-knows-this';
 
 /** Receives posts and heartbeats during the test. It refuses the first `refusals` requests, and quotes their path. */
 export async function startWebhook(refusals = 0) {
-  const received = { url: '', posts: [] as Record<string, string>[], pings: 0, refusals };
+  const received = await listenForWebhook('127.0.0.1', refusals);
+  onTestFinished(received.close);
+  return received;
+}
+
+/** The same on this address, until it is closed. */
+export async function listenForWebhook(address: string, refusals = 0) {
+  const close = (): void => void server.close();
+  const received = { url: '', posts: [] as Record<string, string>[], pings: 0, refusals, close };
   const server = createServer(async (request, response) => {
     const body = request.method === 'POST' ? await json(request).catch(() => null) : null;
     if (received.refusals-- > 0) return void response.writeHead(500).end(request.url);
@@ -16,8 +24,7 @@ export async function startWebhook(refusals = 0) {
     else received.posts.push(body as Record<string, string>);
     response.end('ok');
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  received.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${URL_SECRET}`;
+  await once(server.listen(0, address), 'listening');
+  received.url = `http://${address}:${(server.address() as AddressInfo).port}/${URL_SECRET}`;
   return received;
 }

@@ -23,6 +23,7 @@ export async function firstSteps(
   name: string,
   plan: Pick<StackPlan, 'dir' | 'configurationFile'>,
   isLab: boolean,
+  hasSetUp = false,
 ): Promise<readonly string[]> {
   const { environment, spec } = await deployed(cwd, name);
   const holding = spec.custody.type === 'lab' ? undefined : await holdingOf(env, environment, spec);
@@ -41,6 +42,8 @@ export async function firstSteps(
   const login = [`\n${title}`, ...steps.map((line) => `  ${line}`)];
   // A local copy is thrown away.
   if (isRehearsal(env)) return login;
+  // The set-up of an operations host ends with its own list.
+  if (hasSetUp) return [...clientAddresses(spec), ...login];
   const stateFile = stateFileOf(plan);
   const state = stateFile ?? sharedStateOf(environment.name, environment.paths)?.location ?? "in the stack's backend";
   const isLocal = environment.store instanceof DiskStore;

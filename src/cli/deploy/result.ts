@@ -22,6 +22,8 @@ interface Deployed {
   readonly isLab: boolean;
   /** Lines that end the first successful deploy of an environment. @default none */
   readonly firstSteps?: readonly string[];
+  /** How the move to the operations host ended, and what is left to do. @default there was none */
+  readonly setUp?: { readonly failure: string | null; readonly lines: readonly string[] } | undefined;
   readonly applied: Applied | undefined;
   /** Outputs that are not sensitive, by name. */
   readonly outputs: Applied['outputs'];
@@ -29,7 +31,7 @@ interface Deployed {
 
 /** Says how a deploy ended, for people or as JSON, and returns its exit code. Errors come last, where people look. */
 export async function tell(io: CommandIO, json: boolean, deployed: Deployed): Promise<number> {
-  const { applied, result } = deployed;
+  const { applied, result, setUp } = deployed;
   const problems = applied?.problems ?? [];
   const isError = (problem: string) => applied?.errors.includes(problem);
   for (const warning of problems.filter((problem) => !isError(problem))) io.note(`\n${warning}`);
@@ -38,12 +40,13 @@ export async function tell(io: CommandIO, json: boolean, deployed: Deployed): Pr
   for (const error of problems.filter(isError)) io.note(`\n${withoutErrorLabel(error)}`);
   if (applied?.succeeded === false && problems.length === 0) io.note(applied.log);
   if (result === 'applied' && !json) for (const line of nextOf(deployed)) io.note(line);
-  for (const line of deployed.firstSteps ?? []) io.note(line);
+  for (const line of [...(deployed.firstSteps ?? []), ...(setUp?.lines ?? [])]) io.note(line);
+  if (setUp?.failure) io.note(`\n${setUp.failure}`);
   return EXIT_CODES[result];
 }
 
 /** What `quorate deploy --json` prints: fields are added, never renamed. */
-function reportOf({ name, review, result, applied, outputs }: Deployed) {
+function reportOf({ name, review, result, applied, outputs, setUp }: Deployed) {
   const { create, update, destroy } = review.counts;
   return {
     environment: name,
@@ -52,7 +55,7 @@ function reportOf({ name, review, result, applied, outputs }: Deployed) {
     fingerprint: review.fingerprint,
     planned: { create, update, destroy },
     seconds: applied ? Number(applied.seconds.toFixed(1)) : null,
-    problems: applied?.problems ?? [],
+    problems: [...(applied?.problems ?? []), ...(setUp?.failure ? [setUp.failure] : [])],
     outputs,
   };
 }

@@ -27,12 +27,18 @@ Enter a public PGP key file or a directory of them, one per line, and then an em
 For "only me", just press Enter: a key is generated for you, and you can add others later.`;
 
 /**
- * The holders, if no question is needed: those whose keys the project has, or with `--yes` the operator.
+ * The holders, if no question is needed: those at these paths, those whose keys the project has, or with `--yes` the operator.
  *
  * @throws QuorateError `QRT-CONFIRM` when there is no terminal to ask on; `QRT-HOLDER-FILE`; `QRT-PRIVATE-KEY`
  */
-export function knownHolders(io: CommandIO, yes: boolean): Holders | undefined {
+export function knownHolders(io: CommandIO, yes: boolean, paths: readonly string[] = []): Holders | undefined {
   const present = holdersIn(keyFilesIn(join(io.cwd, HOLDERS)));
+  const given = holdersIn(paths.flatMap((path) => keyFilesAt(io, path)));
+  const added = given.filter((one) => !present.some(({ fingerprint }) => fingerprint === one.fingerprint));
+  if (added.length > 0) {
+    io.note(`The key shares go to ${[...present, ...added].map(({ name }) => name).join(', ')}.`);
+    return { onlyOperator: false, files: filesOf(added) };
+  }
   if (present.length > 0) {
     io.note(`The key shares go to the holders in ${HOLDERS}: ${present.map(({ name }) => name).join(', ')}.`);
     return { onlyOperator: false, files: {} };
@@ -71,13 +77,13 @@ export async function askForHolders(io: CommandIO): Promise<Holders> {
   }
   const holders = holdersIn(files);
   if (holders.length === 0) return onlyOperator(io);
+  return { onlyOperator: false, files: filesOf(holders), threshold: await askForThreshold(io, holders.length) };
+}
+
+function filesOf(holders: ReturnType<typeof holdersIn>): Holders['files'] {
   const fileOf = (name: string, fingerprint: string) =>
     `${HOLDERS}/${[...(name.toLowerCase().match(/[a-z0-9]+/) ?? []), fingerprint.slice(-16)].join('-')}.asc`;
-  return {
-    onlyOperator: false,
-    files: Object.fromEntries(holders.map(({ name, fingerprint, key }) => [fileOf(name, fingerprint), key])),
-    threshold: await askForThreshold(io, holders.length),
-  };
+  return Object.fromEntries(holders.map(({ name, fingerprint, key }) => [fileOf(name, fingerprint), key]));
 }
 
 /** Generates the operator's key. Returns the project's file of the public key, and what to tell about the private one. */

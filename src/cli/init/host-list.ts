@@ -2,8 +2,7 @@ import { type Host, host, QuorateError } from '../../schema/index.js';
 
 const SIZES = [1, 3, 5, 7];
 const ENTRY = /^(?:(.+)@)?([^@:]+)(?::(\d+))?$/;
-const FORM =
-  'Separate the servers with commas or spaces, each as [ssh://][user@]host[:port]. The host is an IPv4 address, a DNS name, or an alias of ~/.ssh/config.';
+const FORM = 'as [ssh://][user@]host[:port]. The host is an IPv4 address, a DNS name, or an alias of ~/.ssh/config.';
 
 /**
  * Parses the value of `--hosts`.
@@ -11,7 +10,7 @@ const FORM =
  * @throws QuorateError `QRT-HOST-LIST`
  */
 export function parseHosts(list: string): readonly Host[] {
-  const hosts = (list.match(/[^\s,]+/g) ?? []).map(parseEntry);
+  const hosts = (list.match(/[^\s,]+/g) ?? []).map((entry) => parseHost(entry, '--hosts'));
   if (!SIZES.includes(hosts.length)) {
     throw new QuorateError(
       'QRT-HOST-LIST',
@@ -28,11 +27,16 @@ export function parseHosts(list: string): readonly Host[] {
   );
 }
 
-function parseEntry(entry: string): Host {
+/** Parses one server of this option. @throws QuorateError `QRT-HOST-LIST` */
+export function parseHost(entry: string, option: string): Host {
   const [, user = null, address, port] = ENTRY.exec(entry.replace(/^ssh:\/\/(.*?)\/?$/i, '$1')) ?? [];
   const given = { address, user, port: port === undefined ? null : Number(port), host_key: null, identity_file: null };
   const { data, error } = host.safeParse(given);
   if (data) return data;
   const why = address === undefined ? [] : error.issues.map(({ path, message }) => ` (${path.join('.')}: ${message})`);
-  throw new QuorateError('QRT-HOST-LIST', `"${entry}" in --hosts is not a server${why.join('')}`, FORM);
+  throw new QuorateError(
+    'QRT-HOST-LIST',
+    `"${entry}" in ${option} is not a server${why.join('')}`,
+    `${option === '--hosts' ? 'Separate the servers with commas or spaces, each' : 'Specify one server'} ${FORM}`,
+  );
 }

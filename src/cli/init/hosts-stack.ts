@@ -1,17 +1,12 @@
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
+import { architectureOfProcessor } from '../../drivers/index.js';
 import { isWithin, PRIVATE_NETWORKS, QuorateError, serverName } from '../../schema/index.js';
 import { firewallAccess } from './firewall-access.js';
 import { type Match, matchOf } from './matching-stack.js';
 import { indented, type ProdParts } from './prod-stack.js';
-import type { Server } from './servers.js';
+import { isUsable, ownAddressOf, type Server } from './servers.js';
 import { propertiesOf, sourceOf } from './source.js';
-
-const LOOPBACK = ['127.0.0.0/8'];
-const ARCHITECTURES = new Map([
-  ['x86_64', 'amd64'],
-  ['aarch64', 'arm64'],
-]);
 
 /** The IPv4 address of a name on this workstation; undefined if it has none, as most aliases. */
 type Resolver = (name: string) => Promise<string | undefined>;
@@ -25,11 +20,13 @@ const systemResolver: Resolver = (name) =>
 /**
  * The production stack for these servers. It matches the Vault or OpenBao that they run, if any.
  *
+ * @param setUp further options of the platform
  * @throws QuorateError `QRT-HOST-LIST` when they cannot form a cluster; also that of {@link matchOf}
  */
 export async function hostsStack(
   servers: readonly Server[],
   resolve: Resolver = systemResolver,
+  setUp: readonly string[] = [],
 ): Promise<ProdParts & { readonly match: Match | undefined }> {
   assertDistinct(servers);
   const architecture = architectureOf(servers);
@@ -47,6 +44,7 @@ export async function hostsStack(
       '// Clients use port 8200 of any server. For a load balancer or one DNS name, import Entry and add:',
       "// entry: Entry.at('vault.example.com'),",
     ]),
+    ...setUp,
   ];
   return {
     summary: [
@@ -68,20 +66,6 @@ ${(match?.cluster ?? ofNewCluster).join('\n')}`,
     peerSeal: !match,
     nodes: servers.length,
   };
-}
-
-const isUsable = (address: string | undefined): address is string =>
-  address !== undefined && isIPv4(address) && !isWithin(address, LOOPBACK);
-
-/** The address at which the other servers reach this one. */
-function ownAddressOf({ host, assigned, connection, source }: Server): string {
-  const found = [host.address, connection.server, source].filter(isUsable).find((one) => assigned.includes(one));
-  if (found !== undefined) return found;
-  throw new QuorateError(
-    'QRT-HOST-LIST',
-    `${host.address} was not reached at an IPv4 address of its own, and has no default route`,
-    'List it by the IPv4 address at which the other servers reach it.',
-  );
 }
 
 async function listed(server: Server, resolve: Resolver) {
@@ -146,7 +130,7 @@ function assertDistinct(servers: readonly Server[]): void {
 }
 
 function architectureOf(servers: readonly Server[]): string {
-  const [only, ...others] = new Set(servers.map(({ processor }) => ARCHITECTURES.get(processor)));
+  const [only, ...others] = new Set(servers.map(({ processor }) => architectureOfProcessor(processor)));
   if (only !== undefined && others.length === 0) return only;
   throw new QuorateError(
     'QRT-HOST-LIST',

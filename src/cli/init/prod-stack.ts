@@ -21,20 +21,33 @@ export interface ProdParts {
   readonly properties: string;
   /** Whether the nodes unseal each other. @default false: the platform has a key service */
   readonly peerSeal?: boolean;
+  /** What follows the schedule of snapshots. @default a comment that points to the manual */
+  readonly copies?: string | undefined;
   readonly nodes: number;
   /** Shares that are needed. @default a majority of the holders */
   readonly threshold?: number | undefined;
 }
 
+const STATE_FILE = 'new LocalBackend(this, { path: `../../../.quorate/${id}/terraform.tfstate` });';
+
+/** For a stack with an operations host. */
+export const MOVING_BACKEND = [
+  'LocalBackend',
+  `// The first deploy moves the state to the operations host, and records that in cdktf.json.\n${STATE_FILE}`,
+] as const;
+
 const LOCAL_BACKEND = [
   'LocalBackend',
   `// The state is stored alongside the environment's keys, outside git: back that directory up.
 // To operate the cluster as a team, see node_modules/quorate/docs/guides/team.md.
-new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });`,
+${STATE_FILE}`,
 ] as const;
 
 const UI = `// The web UI, at /ui/ of the clients' address. \`npx quorate connect prod\` reaches it through SSH.
 ui: true,
+`;
+
+const NO_COPIES = `// To copy them elsewhere, see node_modules/quorate/docs/guides/restore.md#copy-snapshots-off-the-machines.
 `;
 
 const PEER_SEAL = `// Nodes unseal each other. After all were off at once, run \`npx quorate unseal prod\`.
@@ -55,8 +68,7 @@ ${parts.properties}
 nodes: ${parts.nodes},
 ${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of them generate a root token or open a backup.
 custody: Custody.pgp({ recipients: holders, threshold: ${parts.threshold ?? 'Math.floor(holders.length / 2) + 1'} }),
-// To copy them elsewhere, see node_modules/quorate/docs/guides/restore.md#copy-snapshots-off-the-machines.
-snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} }),
+${parts.copies === undefined ? NO_COPIES : ''}snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} })${parts.copies ?? ''},
 ${/^ui:/m.test(parts.properties) ? '' : UI}// To destroy the cluster, first deploy once with false.
 deletionProtection: true,`;
   const body = `${blanks ? `if (unfilled.length > 0) throw new Error(\`Fill in \${unfilled.join(', ')} in stacks/prod.ts\`);\n` : ''}if (holders.length === 0) throw new Error('Put the public PGP key of each share holder into ${HOLDERS}');

@@ -1,11 +1,13 @@
 // Logs in to the servers of `init --hosts`, and reads what their stack has to specify. Changes nothing on them.
+
 import { createHash } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 import { loginName } from '../../channel/index.js';
 import { type Firewall, HostShell, readFirewall } from '../../drivers/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { type Discovery, discover } from '../../operations/adopt/installation/read.js';
 import { type FoundNode, findNodes } from '../../operations/adopt/lost-store/nodes.js';
-import { type Host, hasCode, QuorateError, sshHostKey } from '../../schema/index.js';
+import { type Host, hasCode, isWithin, QuorateError, sshHostKey } from '../../schema/index.js';
 
 /** What a server reported. */
 export interface Server {
@@ -19,7 +21,7 @@ export interface Server {
   /** The source address of its default route, if it has one. */
   readonly source: string | undefined;
   /** Both ends of the SSH connection, as the server sees them. */
-  readonly connection: { readonly client: string; readonly server: string };
+  readonly connection: { readonly client: string; readonly server: string; readonly port?: number };
   /** The Vault or OpenBao that runs on it. */
   readonly found: Discovery | null;
   /** @default it has none */
@@ -55,13 +57,19 @@ const KEY_TYPES = ['ssh-ed25519', 'ecdsa-', 'ssh-rsa'];
  * @throws QuorateError of {@link HostShell} and {@link discover}
  */
 export async function inspectServers(io: CommandIO, hosts: readonly Host[], accept: boolean): Promise<Server[]> {
-  if (!io.interactive) return await Promise.all(hosts.map((host) => inspect(io, host, accept)));
+  if (!io.interactive) return await Promise.all(hosts.map((host) => inspectServer(io, host, accept, discover)));
   const servers: Server[] = [];
-  for (const host of hosts) servers.push(await inspect(io, host, accept));
+  for (const host of hosts) servers.push(await inspectServer(io, host, accept, discover));
   return servers;
 }
 
-async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept: boolean): Promise<Server> {
+/** The same for one server. @param find looks for an installation to adopt. @default none is looked for */
+export async function inspectServer(
+  { cwd, interactive, note }: CommandIO,
+  host: Host,
+  accept: boolean,
+  find?: typeof discover,
+): Promise<Server> {
   note(`logging in to ${loginName(host)}`);
   const way = { project: cwd, interactive };
   const unknownKey = accept ? 'accept' : interactive ? 'ask' : 'reject';
@@ -79,7 +87,7 @@ async function inspect({ cwd, interactive, note }: CommandIO, host: Host, accept
   if (key === undefined) throw noHostKey(host);
   const pinned = { ...host, host_key: key };
   // As a deploy will log in: the stack must not pin a key that the server does not show.
-  const found = await HostShell.on(pinned, way, discover);
+  const found = find ? await HostShell.on(pinned, way, find) : null;
   const nodes = await HostShell.on(pinned, way, (shell) => findNodes(shell, 'prod'));
   const firewall = await HostShell.on(pinned, way, readFirewall);
   note(`${host.address}: pinned the host key ${fingerprintOf(key)}`);
@@ -107,5 +115,20 @@ function noHostKey({ address }: Host): QuorateError {
     'QRT-HOST-UNKNOWN',
     `${address} reports no Ed25519, ECDSA or RSA host key`,
     'Nothing was written. Generate the keys there with `ssh-keygen -A`, and restart its SSH server.',
+  );
+}
+
+/** Whether other servers could use this address. */
+export const isUsable = (address: string | undefined): address is string =>
+  address !== undefined && isIPv4(address) && !isWithin(address, ['127.0.0.0/8']);
+
+/** The address at which the other servers reach this one. */
+export function ownAddressOf({ host, assigned, connection, source }: Server): string {
+  const found = [host.address, connection.server, source].filter(isUsable).find((one) => assigned.includes(one));
+  if (found !== undefined) return found;
+  throw new QuorateError(
+    'QRT-HOST-LIST',
+    `${host.address} was not reached at an IPv4 address of its own, and has no default route`,
+    'List it by the IPv4 address at which the other servers reach it.',
   );
 }

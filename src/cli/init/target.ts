@@ -1,21 +1,26 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { environmentOf, openEnvironment } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { newestConfigured } from '../../operations/adopt/lost-store/nodes.js';
 import { QuorateError } from '../../schema/index.js';
+import { configurationOf } from '../../terraform/synthesis.js';
+import { serversIn } from '../host-logins.js';
 import { askForHolders, knownHolders } from './holders.js';
 import { parseHosts } from './host-list.js';
 import { hostsStack } from './hosts-stack.js';
 import { type Production, TEMPLATES } from './platform-stacks.js';
-import { HOLDERS } from './prod-stack.js';
+import { HOLDERS, MOVING_BACKEND } from './prod-stack.js';
 import { inspectServers } from './servers.js';
+import { askForSetUp, type SetUpOptions } from './set-up.js';
+import { linesToAdd, setUpParts } from './set-up-stack.js';
 import { sourceOf } from './source.js';
 
 /** The options of `init` that choose a production stack. */
-export interface TargetOptions {
+export interface TargetOptions extends SetUpOptions {
   readonly hosts?: string;
+  readonly holders?: readonly string[];
   readonly platform?: keyof typeof TEMPLATES;
-  readonly yes: boolean;
 }
 
 /** The production stack that the user asked for. */
@@ -24,6 +29,8 @@ interface Target extends Production {
   readonly generatesKey?: boolean;
   /** Whether the servers run a Vault or OpenBao that is not Quorate's. @default false */
   readonly adopts?: boolean;
+  /** Puts the secrets that the stack names into the store. @default it names none */
+  readonly storeSecrets?: () => Promise<void>;
   /** The end of the output. */
   readonly next: string;
 }
@@ -36,7 +43,7 @@ interface Target extends Production {
  * @throws QuorateError `QRT-PROJECT` when the project has a production stack; the errors of logins and of holders
  */
 export async function targetOf(io: CommandIO, options: TargetOptions, run: string): Promise<Target | undefined> {
-  const { hosts, platform, yes } = options;
+  const { hosts, platform } = options;
   if ((hosts ?? platform) !== undefined && existsSync(join(io.cwd, 'stacks', 'prod.ts'))) {
     throw new QuorateError(
       'QRT-PROJECT',
@@ -44,7 +51,7 @@ export async function targetOf(io: CommandIO, options: TargetOptions, run: strin
       'If it was never deployed, delete it and run the command again. Otherwise edit it, or use another directory.',
     );
   }
-  if (hosts !== undefined) return await onServers(io, hosts, yes, run);
+  if (hosts !== undefined) return await onServers(io, hosts, options, run);
   if (platform === undefined) return undefined;
   const { todo, guide, ...production } = TEMPLATES[platform]();
   const next = [
@@ -57,21 +64,57 @@ export async function targetOf(io: CommandIO, options: TargetOptions, run: strin
   return { ...production, next: next.join('\n') };
 }
 
-async function onServers(io: CommandIO, list: string, yes: boolean, run: string): Promise<Target> {
+async function onServers(io: CommandIO, list: string, options: TargetOptions, run: string): Promise<Target> {
   const hosts = parseHosts(list);
-  const known = knownHolders(io, yes);
-  const servers = await inspectServers(io, hosts, yes);
-  const { match, ...parts } = await hostsStack(servers);
+  const known = knownHolders(io, options.yes, options.holders);
+  const servers = await inspectServers(io, hosts, options.yes);
+  const { match, ...plain } = await hostsStack(servers);
   const own = newestConfigured(servers.flatMap(({ nodes = [] }) => nodes))?.configuration.engine;
   if (own) io.note('These servers run prod already. If its project and store still exist, use those instead.');
   const { onlyOperator, files, threshold } = known ?? (await askForHolders(io));
+  const isNew = !match && !own;
+  if (!isNew && (options.ops ?? options.backup) !== undefined) {
+    const fix = 'Nothing was written. Run the command without them, adopt the cluster, and then repeat it with them.';
+    throw new QuorateError('QRT-SET-UP', '--ops and --backup are added after an adoption', fix);
+  }
+  const answers = await askForSetUp(io, options, { hosts: servers.map(({ host }) => host), isNew });
+  const { processor } = answers.operations ?? {};
+  if (processor !== undefined && processor !== servers[0]?.processor)
+    throw new QuorateError(
+      'QRT-SET-UP',
+      `the operations host is ${processor}, unlike the cluster`,
+      "Nothing was written. Use a server of the cluster's architecture.",
+    );
+  const { platform, copies, storeSecrets } = await setUpParts(answers, () => openEnvironment(io.cwd, 'prod').working);
+  const { properties } = platform.length > 0 ? await hostsStack(servers, undefined, platform) : plain;
+  const parts = { ...plain, properties, copies, ...(answers.operations && { backend: MOVING_BACKEND }) };
   const steps =
     match || own ? [...(match?.todo ?? []), `${run} quorate adopt prod --in-place`] : [`${run} quorate deploy prod`];
   return {
     parts: { ...parts, threshold, ...(own && !match && { engine: `Engine.${own.name}(${sourceOf(own.version)})` }) },
     files: { ...files, ...match?.files },
     generatesKey: onlyOperator,
+    storeSecrets,
     adopts: match !== undefined,
     next: [...(match?.report ?? []), '\nNext:', ...steps.map((step) => `  ${step}`)].join('\n'),
   };
+}
+
+/**
+ * For a project that has the stack `prod`: checks the options, stores their secrets, and returns the lines to add.
+ *
+ * @throws QuorateError `QRT-SET-UP`, and the errors of {@link askForSetUp}
+ */
+export async function additionsTo(io: CommandIO, options: SetUpOptions, run: string): Promise<readonly string[]> {
+  const isProject = existsSync(join(io.cwd, 'cdktf.json'));
+  const hosts = isProject ? serversIn(await configurationOf(io.cwd, 'prod', io)).map(({ host }) => host) : [];
+  if (hosts.length === 0) {
+    const fix =
+      'For a new cluster, add --hosts. On other platforms, use `quorate store move` and `quorate heal --install`.';
+    throw new QuorateError('QRT-SET-UP', '--ops and --backup need a stack prod on existing servers', fix);
+  }
+  const answers = await askForSetUp(io, options, { hosts, isNew: false });
+  const parts = await setUpParts(answers, () => environmentOf(io.cwd, 'prod').working);
+  await parts.storeSecrets();
+  return [...linesToAdd(parts), `\nNext:\n  ${run} quorate deploy prod`];
 }

@@ -1,5 +1,6 @@
 import { UNCHECKED } from '../../cluster/index.js';
 import { wrap } from '../../lib/index.js';
+import { isOverdue } from '../../operations/status/last-check.js';
 import type { Status } from '../../operations/status/status.js';
 import {
   commandForGap,
@@ -26,6 +27,7 @@ export function renderStatus(report: Status, paint: Paint = plain, now = Date.no
     ...virtualIp(report),
     ...snapshots(report),
     ...drill(report, now),
+    ...lastCheck(report, paint, now),
     ...(report.escrow ? [renderEscrow(report.escrow, now)] : []),
     ...recoveryRisks(report, paint, columns),
     ...(report.last_refusal ? ['', renderRefusal(report.last_refusal)] : []),
@@ -98,6 +100,12 @@ function systems({ nodes }: StatusReport, now: number): string[] {
   return [...idsByText].map(
     ([text, ids]) => `system${ids.length < nodes.length ? ` of ${ids.join(', ')}` : ''}: ${text}`,
   );
+}
+
+function lastCheck({ service, environment }: Status, paint: Paint, now: number): string[] {
+  if (!service) return [];
+  const line = `service: last recorded check at ${service.when.slice(0, 16).replace('T', ' ')} UTC, by ${service.by}`;
+  return [isOverdue(service, now) ? paint('yellow', `${line}; overdue, see \`quorate doctor ${environment}\``) : line];
 }
 
 function balancer(report: StatusReport, paint: Paint): string[] {

@@ -1,8 +1,30 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreInGit } from '../../lib/index.js';
-import type { KeptShares } from '../../operations/keys/report.js';
+import type { ClusterSpec } from '../../cluster/index.js';
+import type { Environment } from '../../environment/index.js';
+import { type CommandIO, ignoreInGit } from '../../lib/index.js';
+import { recordExport } from '../../operations/backup/records.js';
+import { peerSealShares } from '../../operations/keys/peer-seal.js';
+import { type KeptShares, readShares } from '../../operations/keys/report.js';
 import { onCode, QuorateError } from '../../schema/index.js';
+import { recorded } from '../backup-record.js';
+
+/** Writes all shares of the holders, and records that. @param pending those of a rekey that is not verified yet */
+export async function exportShares(
+  io: CommandIO,
+  { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
+  dir: string,
+  pending = false,
+) {
+  const kept = await readShares(environment, spec, pending);
+  const peers = pending ? null : await peerSealShares(environment, spec);
+  const files = [
+    ...(await writeShares(dir, 'share', kept)),
+    ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
+  ];
+  await recorded(io, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
+  return files;
+}
 
 /**
  * Writes an encrypted file for each holder, which Git ignores. Can be repeated, and replaces no file.

@@ -48,19 +48,23 @@ function addressesOf({ address, nodeAddresses }: CheckedHost): readonly string[]
   return nodeAddresses.some(hasPortBlock) ? [...new Set(all)] : all;
 }
 
-function checkedHost(props: HostProps): CheckedHost {
-  const { address, zone = address, privateAddress, nodeAddresses, gateway, ...login } = props;
+/** @throws Error when a property of the login is wrong */
+export function checkedLogin({ address, nodeAddresses, ...login }: HostProps): Host {
   // Stacks with nodeAddresses were released with these defaults.
   const usual = nodeAddresses === undefined ? { user: null, port: null } : { user: 'root', port: 22 };
   const { user = usual.user, port = usual.port, hostKey, identityFile = null } = login;
   const given = { address, user, port, host_key: hostKey?.trim() ?? null, identity_file: identityFile };
   const { data, error } = host.safeParse(given);
-  if (error) {
-    const wrong = error.issues.map(
-      ({ path: [name = ''], message }) => `${NAMES[String(name)] ?? String(name)}: ${message}`,
-    );
-    throw new Error(`The host ${address} has an invalid ${wrong.join('; ')}`);
-  }
+  if (data) return data;
+  const wrong = error.issues.map(
+    ({ path: [name = ''], message }) => `${NAMES[String(name)] ?? String(name)}: ${message}`,
+  );
+  throw new Error(`The host ${address} has an invalid ${wrong.join('; ')}`);
+}
+
+function checkedHost(props: HostProps): CheckedHost {
+  const { address, zone = address, privateAddress, nodeAddresses, gateway } = props;
+  const data = checkedLogin(props);
   if (nodeAddresses === undefined)
     return { ...data, zone, nodeAddresses: blocksOn(ownAddressOf(props)), gateway: undefined, props };
   if (privateAddress !== undefined)

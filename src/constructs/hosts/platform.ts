@@ -24,6 +24,7 @@ import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js
 import { assertAdmitted, assertServicesFit, type CheckedHost, checkedHosts } from './checks.js';
 import type { HostProps, HostsPlatformProps } from './props.js';
 import { auditFilesOf, listenerOn } from './server-files.js';
+import { assertApart, declareSetUp, type SetUpProps } from './set-up.js';
 
 /** Terraform expression for the hosts, in the stack's order. `quorate doctor` reads this local value. */
 const LISTED = 'local.quorate_hosts';
@@ -46,6 +47,7 @@ export class HostsPlatform implements Platform {
   /** Whether the nodes run as services on their servers' own addresses. */
   readonly #isServices: boolean;
   readonly #access: Access;
+  readonly #setUp: SetUpProps;
   readonly #auditFiles: readonly string[];
   readonly #loopbackListener: LoopbackListener | undefined;
 
@@ -70,6 +72,11 @@ export class HostsPlatform implements Platform {
     if (!this.#isServices && this.#loopbackListener) {
       throw new Error('loopbackListener needs hosts without nodeAddresses: a container has its own loopback address');
     }
+    this.#setUp = { operationsHost: props.operationsHost, backupServer: props.backupServer };
+    if (!this.#isServices && props.operationsHost) {
+      throw new Error('operationsHost needs hosts without nodeAddresses: use `quorate heal --install` for containers');
+    }
+    assertApart(this.#setUp, this.#hosts);
   }
 
   custodyOf(asked: Custody | undefined): Custody {
@@ -100,6 +107,7 @@ export class HostsPlatform implements Platform {
       'operator',
     );
     const members = this.#machines(scope, { ...request, clientTls }, bySlot, [image, operator]);
+    const { storage, dependsOn } = declareSetUp(scope, request, this.#setUp, hosts);
     return {
       address: this.#entry?.address ?? addressOf(lowestHost(hosts)),
       clientTls,
@@ -107,8 +115,8 @@ export class HostsPlatform implements Platform {
       members: MEMBERS,
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
       ...sealsOf(request),
-      storage: request.snapshots?.storage ?? null,
-      dependsOn: [members],
+      storage,
+      dependsOn: [members, ...dependsOn],
     };
   }
 

@@ -67,8 +67,58 @@ export interface LoopbackListenerProps {
   readonly tls?: boolean;
 }
 
-/** Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`. */
+/** A server outside the cluster: Linux with systemd, and an SSH login that is root or may use `sudo`. */
+export interface OutsideServerProps {
+  /** What `ssh` is given: an IPv4 address, a DNS name, or a `Host` that every operator has in `~/.ssh/config`. */
+  readonly address: string;
+  /** Its public SSH host key, the line in `/etc/ssh/ssh_host_ed25519_key.pub`. Any other key is rejected. */
+  readonly hostKey: string;
+  /** @default the user that `ssh` chooses */
+  readonly user?: string;
+  /** Port of its SSH server. @default the port that `ssh` chooses */
+  readonly port?: number;
+}
+
+/** The server that has the store and the Terraform state, and runs the service. */
+export interface OperationsHostProps extends OutsideServerProps {
+  /**
+   * The IPv4 address from which the cluster's servers see it connect. They accept the service's key from no other.
+   * @default the source address of its route to each
+   */
+  readonly privateAddress?: string;
+  /** Name under which `quorate keys credentials` has stored the URL for problems. @default they are only logged */
+  readonly webhookId?: string;
+  /** `slack` also fits Mattermost. @default json, or slack for Slack's URLs */
+  readonly webhookFormat?: 'json' | 'slack';
+  /** Name of the stored URL that is requested after every check. @default none */
+  readonly heartbeatId?: string;
+  /** When servers are rebooted if an update needs it, in UTC: `'02:00-05:00'`. @default never */
+  readonly rebootWindow?: string;
+  /** Days between restore drills, up to 366; 0 for none. @default 7, or 0 with Shamir */
+  readonly drillDays?: number;
+  /** Whether the service unseals the cluster after all servers have lost power. Needs `Seal.peers()`. @default false */
+  readonly unseal?: boolean;
+}
+
+/** The server that gets a copy of every snapshot, in `/srv/quorate-backup/ENVIRONMENT`. */
+export interface BackupServerProps extends OutsideServerProps {
+  /** DNS name or IPv4 address at which the nodes and the service reach it. @default `address` */
+  readonly privateAddress?: string;
+  /** Port of its SSH server at that address. @default `port`, or 22 */
+  readonly privatePort?: number;
+  /** Name of the nodes' SSH key for it. A new name rotates the key. @default '1' */
+  readonly keyId?: string;
+}
+
+/**
+ * Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`,
+ * `operationsHost` or `backupServer`.
+ */
 export interface HostsPlatformProps {
+  /** Only for hosts without `nodeAddresses`. @default the store stays where it is, and no service is installed */
+  readonly operationsHost?: OperationsHostProps;
+  /** Needs `snapshots` without `copyTo`. @default that of `copyTo`, if any */
+  readonly backupServer?: BackupServerProps;
   /**
    * How clients reach the cluster. Hosts with `nodeAddresses` need one, and only they can have `Entry.virtualIp`.
    * @default the servers' own addresses: the cluster's `port` on each leads to its current node

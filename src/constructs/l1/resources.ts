@@ -1,5 +1,6 @@
 import {
   quorateAttachment,
+  quorateBackupServer,
   quorateCluster,
   quorateGeneration,
   quorateHostedMachine,
@@ -10,6 +11,7 @@ import {
   quorateOperator,
   quoratePreflight,
   quorateSeal,
+  quorateService,
   quorateSlots,
   quorateStockMachine,
   quorateStorageLock,
@@ -20,6 +22,9 @@ import { resourceClass } from './resource-class.js';
 
 /** `quorate_attachment`: registers a machine with a load balancer. */
 export class QuorateAttachment extends resourceClass(quorateAttachment) {}
+
+/** `quorate_backup_server`: the account that takes the copies of snapshots. */
+export class QuorateBackupServer extends resourceClass(quorateBackupServer) {}
 
 /** `quorate_cluster`: the cluster. Its update brings the members to the desired state. */
 export class QuorateCluster extends resourceClass(quorateCluster) {}
@@ -50,6 +55,9 @@ export class QuoratePreflight extends resourceClass(quoratePreflight) {}
 
 /** `quorate_seal`: the transit seal server of the local platform. */
 export class QuorateSeal extends resourceClass(quorateSeal) {}
+
+/** `quorate_service`: the service on the operations host. */
+export class QuorateService extends resourceClass(quorateService) {}
 
 /** `quorate_slots`: the slot of each server that exists already. */
 export class QuorateSlots extends resourceClass(quorateSlots) {}

@@ -1,4 +1,4 @@
-import { QuorateError, type SnapshotStorage } from '../../schema/index.js';
+import { BACKUP_KEY_PREFIX, QuorateError, type SnapshotStorage } from '../../schema/index.js';
 import { storedCredentials } from './seal-credentials.js';
 import type { WorkingStore } from './working-store.js';
 
@@ -20,4 +20,9 @@ export async function storageCredentials(
     `the copies of snapshots need the credentials ${id}, and none of that name are in ${working.location}`,
     `Nothing was changed. Store them with \`quorate keys credentials ENV --id ${id}\`, their file on standard input; then deploy again.`,
   );
+}
+
+/** For a plan: throws as {@link storageCredentials} does, unless the apply generates them. */
+export async function assertStorageCredentials(working: WorkingStore, id: string | undefined): Promise<void> {
+  if (!id?.startsWith(BACKUP_KEY_PREFIX)) await storageCredentials(working, { credentials_id: id });
 }

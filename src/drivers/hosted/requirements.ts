@@ -274,3 +274,8 @@ grep -ls '^address=${taken} ' ${HOSTED}/*/boot || true`;
     'Choose `nodeAddresses` that nothing else uses, and that no DHCP server gives out.',
   );
 }
+
+/** The architecture that `uname -m` names; undefined for one without engines. */
+export function architectureOfProcessor(processor: string): Architecture | undefined {
+  return (Object.keys(PROCESSORS) as Architecture[]).find((one) => PROCESSORS[one] === processor);
+}

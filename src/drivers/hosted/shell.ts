@@ -89,11 +89,16 @@ export class HostShell {
     return child;
   }
 
-  /** The addresses of both ends as the server sees them. Behind a jump host, `client` is the jump host's. */
-  async connection(): Promise<{ client: string; server: string }> {
+  /** Both addresses and the server's port, as the server sees them. Behind a jump host, `client` is the jump host's. */
+  async connection(): Promise<{ client: string; server: string; port: number }> {
     const { stdout } = await this.ssh.run('echo "$SSH_CONNECTION"');
-    const [client = '', , server = ''] = stdout.trim().split(' ');
-    return { client, server };
+    const [client = '', , server = '', port = '22'] = stdout.trim().split(' ');
+    return { client, server, port: Number(port) };
+  }
+
+  /** See {@link SystemSsh.endSharing}. */
+  endSharing(): Promise<void> {
+    return this.ssh.endSharing();
   }
 }
 

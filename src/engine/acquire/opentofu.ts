@@ -38,7 +38,10 @@ export const OPENTOFU: OpenTofuRelease = {
 const RELEASES = 'https://github.com/opentofu/opentofu/releases/download';
 const PROGRAM = 'tofu';
 
-type Options = Pick<AcquireOptions, 'env' | 'onProgress' | 'signal'>;
+type Options = Pick<AcquireOptions, 'env' | 'onProgress' | 'signal'> & {
+  /** For example `linux_amd64`. @default that of this host */
+  readonly platform?: string;
+};
 /** Puts the verified program at `target`. @throws SourceUnavailable */
 type Source = (release: OpenTofuRelease, target: string, options: Options) => Promise<void>;
 
@@ -48,10 +51,11 @@ type Source = (release: OpenTofuRelease, target: string, options: Options) => Pr
  * @throws QuorateError `QRT-TERRAFORM` when no source has it, `QRT-ENGINE-CHECKSUM` or `QRT-DISK-FULL`. Nothing is kept.
  */
 export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU): Promise<string> {
-  const dir = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${enginePlatform()}`);
+  const { platform = enginePlatform() } = options;
+  const dir = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${platform}`);
   const path = join(dir, PROGRAM);
   if (existsSync(path)) return path;
-  assertOpenTofuPinned(release);
+  if (platform === enginePlatform()) assertOpenTofuPinned(release);
   await mkdir(dir, { recursive: true });
   const draft = await mkdtemp(join(dir, '.draft-'));
   try {
@@ -76,19 +80,22 @@ export function assertOpenTofuPinned({ archives, conda }: OpenTofuRelease = OPEN
   );
 }
 
-const fromVendor: Source = async ({ version, archives }, target, { env = process.env, ...options }) => {
-  const file = `tofu_${version}_${enginePlatform()}.zip`;
+const fromVendor: Source = async ({ version, archives }, target, given) => {
+  const { env = process.env, platform = enginePlatform(), ...options } = given;
+  const file = `tofu_${version}_${platform}.zip`;
   const site = onMirror(env['QUORATE_ENGINE_MIRROR'], 'opentofu') ?? RELEASES;
   const archive = join(dirname(target), file);
   const http = await openHttp(env);
   const received = await download(http, `${site}/v${version}/${file}`, archive, options).finally(() => http.close());
-  requirePinned(file, archives[enginePlatform()], received);
+  requirePinned(file, archives[platform], received);
   await unpackProgram(archive, (name) => name === PROGRAM, target);
 };
 
-const fromConda: Source = async ({ version, conda }, target, { env = process.env, onProgress, signal }) => {
-  const pinned = conda[enginePlatform()];
-  if (!pinned) throw new SourceUnavailable('QRT-ENGINE-NOT-FOUND', `it has no known build for ${enginePlatform()}`, '');
+const fromConda: Source = async ({ version, conda }, target, options) => {
+  const { env = process.env, platform = enginePlatform(), onProgress, signal } = options;
+  // Its clients install packages for this host.
+  const pinned = platform === enginePlatform() ? conda[platform] : undefined;
+  if (!pinned) throw new SourceUnavailable('QRT-ENGINE-NOT-FOUND', `it has no known build for ${platform}`, '');
   const wanted = { name: 'opentofu', version, build: pinned.build, program: PROGRAM };
   await programFromConda({ env, onProgress, signal }, wanted, target);
   requirePinned(`opentofu@${version} from conda-forge`, pinned.sha256, await sha256Of(target));

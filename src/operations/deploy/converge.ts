@@ -11,12 +11,13 @@ import {
   shareNamesCertificate,
   wrappingProblems,
   writeSpec,
+  deployedWith,
 } from '../../cluster/index.js';
 import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../custody/index.js';
 import { type Environment, tryPlanningAccess, untilVirtualIpIsHeld, withCluster } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { versionTrial } from '../../sandbox/index.js';
-import { credentialsIdOf, hasCode, REPAIR_ONLY, terraformToolOf } from '../../schema/index.js';
+import { credentialsIdOf, hasCode, isService, REPAIR_ONLY, terraformToolOf } from '../../schema/index.js';
 import { renewNamesCertificate } from '../certificates/names-certificate.js';
 import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
@@ -46,7 +47,9 @@ export async function convergeCluster(
   const observation = await operate(environment, 'deploy', signal, async (operation) => {
     await assertStackAccepted(environment, spec);
     await renewNamesCertificate(environment, spec, progress);
-    await writeSpec(environment.store, spec, terraformToolOf(process.env));
+    // The service always has OpenTofu, which must not become the operators' tool.
+    const tool = isService(process.env) ? await deployedWith(environment.store) : terraformToolOf(process.env);
+    await writeSpec(environment.store, spec, tool);
     const { seal } = wanted;
     if (seal.type === 'static') await ensureStaticSealKey(environment.working, seal.key_id);
     await undoDissolution(environment);

@@ -1,5 +1,5 @@
 import { type ClusterSpec, namedRecipients } from '../../cluster/index.js';
-import { decideInitialization, SealedStore, sealCredentials, storageCredentials } from '../../custody/index.js';
+import { assertStorageCredentials, decideInitialization, SealedStore, sealCredentials } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 
 /** The parts of a stack that decide whether its first deploy may begin. */
@@ -25,7 +25,7 @@ export async function assertMayBegin(environment: Environment, stack: FirstDeplo
   if (!machines.some(({ role }) => role === 'member')) await assertNoKeys(environment, stack.name);
   if (stack.custody.type === 'pgp') await namedRecipients(stack);
   if (stack.credentialsId !== undefined) await sealCredentials(environment.working, stack.credentialsId);
-  await storageCredentials(environment.working, { credentials_id: stack.storageCredentialsId });
+  await assertStorageCredentials(environment.working, stack.storageCredentialsId);
 }
 
 async function assertNoKeys({ store }: Environment, cluster: string): Promise<void> {

@@ -19,7 +19,7 @@ import {
   runtimeConfigurationOf,
   stackRefusal,
 } from '../../cluster/index.js';
-import { masterKey, sealCredentials, storageCredentials } from '../../custody/index.js';
+import { assertStorageCredentials, masterKey, sealCredentials } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { credentialsIdOf, hasPeerSeal } from '../../schema/index.js';
 import { checkNamesFiles } from '../certificates/names-certificate.js';
@@ -81,7 +81,8 @@ export async function assertInputsUsable(
     const id = credentialsIdOf(runtimeConfigurationOf(spec));
     if (id !== undefined) await sealCredentials(working, id);
   }
-  if (deploys || isEdited('snapshots')) await storageCredentials(working, spec.snapshots?.storage);
+  if (deploys || isEdited('snapshots'))
+    await assertStorageCredentials(working, spec.snapshots?.storage?.credentials_id);
   if (deploys || isEdited('names', 'names_certificate')) await checkNamesFiles(environment, spec, deploys);
   if (!hasPeerSeal(spec)) return;
   if (spec.custody.type === 'pgp' && (isEdited('custody') || !hasPeerSeal(prior))) await namedRecipients(spec);

@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import {
   addressOf,
@@ -13,7 +13,8 @@ import {
   snapshot,
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
-import type { Environment } from '../../environment/index.js';
+import { type Environment, withCopies } from '../../environment/index.js';
+import { waitUntil } from '../../lib/index.js';
 import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
@@ -28,9 +29,13 @@ type RunContext = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
  * removes the engine. The cluster is not changed, except that the first drill writes a canary to it.
  *
  * @param keepsCopy false deletes the snapshot's download after a drill that succeeds, if a machine still has it
+ * @param fromCopy whether the snapshot is read from its copy outside the cluster
  * @throws QuorateError `QRT-FENCE` when no fence is possible, `QRT-DRILL` when something is missing in the copy
  */
-export function restoreDrillJob(environment: Environment, { keepsCopy = true } = {}): Preparation<RestoreDrill> {
+export function restoreDrillJob(
+  environment: Environment,
+  { keepsCopy = true, fromCopy = false } = {},
+): Preparation<RestoreDrill> {
   return async ({ access, spec }): Promise<Job<RestoreDrill>> => {
     assertLinux();
     const { store } = environment;
@@ -65,6 +70,7 @@ export function restoreDrillJob(environment: Environment, { keepsCopy = true } =
         // The snapshot may be older than what the cluster is about to lose.
         await assertSecretsSaved(ctx);
         const local = (await access.snapshots.list()).map(({ id }) => id);
+        if (fromCopy) await downloadCopy(ctx, environment, manifest);
         const held = await ensureLocalOrNewer(access, manifest);
         const opening = held.id === manifest.id ? shares : await sharesForCopy(ctx, held);
         drill = await exercise(ctx, environment, canary, { manifest: held, shares: opening });
@@ -81,6 +87,31 @@ export function restoreDrillJob(environment: Environment, { keepsCopy = true } =
       },
     };
   };
+}
+
+/** How long the nodes may take to copy a new snapshot, in addition to a second per MB. */
+const COPY_MS = 90_000;
+
+/** Downloads a snapshot's copy, or compares it with the download that exists. @throws QuorateError `QRT-DRILL` */
+async function downloadCopy({ spec, signal }: RunContext, environment: Environment, manifest: SnapshotManifest) {
+  const { snapshots, name } = environment;
+  const { id, size, sha256 } = manifest;
+  const failure = (why: string) =>
+    new QuorateError(
+      'QRT-DRILL',
+      why,
+      `Do not rely on the copies. \`quorate status ${name}\` shows whether the nodes make them.`,
+    );
+  await withCopies(environment, spec, async (copies) => {
+    const find = async () => (await copies.list()).find((copy) => copy.id === id);
+    if (!(await waitUntil(find, { deadlineMs: COPY_MS + size / 1_000, intervalMs: 1_000, signal })))
+      throw failure(`${copies.location} has no copy of ${id}`);
+    const archive = await copies.archive(manifest);
+    if (!(await snapshots.has(id))) return await snapshots.adopt(manifest, archive);
+    const hash = createHash('sha256');
+    for await (const chunk of archive) hash.update(chunk);
+    if (hash.digest('hex') !== sha256) throw failure(`the copy of ${id} in ${copies.location} is damaged`);
+  });
 }
 
 async function exercise(

@@ -46,23 +46,29 @@ export async function withServiceLock<T>(environment: Environment, work: () => P
 /**
  * Runs a deploy after the service's current work, and keeps the service from beginning more. It refuses nothing: the
  * deploy itself reports a store that fails, and Terraform's lock keeps two deploys apart.
+ *
+ * @param deploy gets a function that releases the lock early, for a move of the store
  */
 export async function withDeployLock<T>(
   open: () => Environment,
   note: (line: string) => void,
-  deploy: () => Promise<T>,
+  deploy: (release: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const store = await deployedStore(open).catch(() => undefined);
-  if (store === undefined) return await deploy();
+  if (store === undefined) return await deploy(async () => undefined);
   const ended = new AbortController();
   const options = { operation: newOperationId('deploy'), wait: Number.POSITIVE_INFINITY, signal: ended.signal };
   const acquired = acquireWorkLock(store, options).catch(() => undefined);
-  try {
-    await awaitService(store, acquired, note);
-    return await deploy();
-  } finally {
+  const release = async () => {
+    if (ended.signal.aborted) return;
     ended.abort();
     await (await acquired)?.();
+  };
+  try {
+    await awaitService(store, acquired, note);
+    return await deploy(release);
+  } finally {
+    await release();
   }
 }
 

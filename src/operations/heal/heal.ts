@@ -18,6 +18,7 @@ import {
   withoutReplacement,
   writeLosses,
 } from './losses.js';
+import { hasLostKey, rememberSealed, unsealFromStore, unsealObstacle } from './power-loss.js';
 import { addressesOf, lastStack, type Replaced, replaceMachines } from './replace.js';
 import { isServing, verifyRepair } from './verify.js';
 
@@ -49,6 +50,8 @@ async function observeAndRepair(io: IO, environment: Environment, rules: Healing
   const observed = await observeCluster(environment);
   if (!observed) throw notDeployed(environment);
   const sealed = sealedByHand(observed);
+  const unsealed = rules.unseal ? await unsealAfterPowerLoss(io, environment, observed, sealed) : null;
+  if (unsealed !== null) return unsealed;
   if (sealed.length > 0) {
     io.note(
       `${name}: ${list(sealed)}: sealed manually, or without access to the seal. Healing unseals nothing and waits; \`${deployCommand(name)}\` restarts and unseals them.`,
@@ -71,6 +74,28 @@ async function observeAndRepair(io: IO, environment: Environment, rules: Healing
   // A machine that has only stopped is started. One that did not start is replaced.
   const unstarted = notStarted(observed, before);
   return await withServiceLock(environment, () => replace(io, environment, { ...decision, unstarted, losses }));
+}
+
+/** Null unless all members that answer have lost the key of their peer seal. */
+async function unsealAfterPowerLoss(
+  { note }: IO,
+  environment: Environment,
+  { spec, observation: { observed } }: Observed,
+  sealedNow: readonly string[],
+): Promise<Healing | null> {
+  const { name, store } = environment;
+  // A node that waits for the key runs sealed too.
+  const hasKey = (id: string) => observed.nodes.some((node) => node.id === id && node.report?.keyRevision != null);
+  const sealed = await rememberSealed(store, observed, sealedNow.filter(hasKey));
+  if (!hasLostKey(spec, observed)) return null;
+  const obstacle = await unsealObstacle(environment, observed, sealed);
+  if (obstacle !== null) {
+    note(`${name}: the cluster stays sealed: ${obstacle}. Once that is settled, run \`npx quorate unseal ${name}\`.`);
+    return 'refused';
+  }
+  const nodes = await withServiceLock(environment, () => unsealFromStore(environment, spec, note));
+  note(`${name}: unsealed ${nodes.length > 0 ? list(nodes) : 'no node'} after a power loss`);
+  return nodes.length > 0 ? 'waiting' : 'failed';
 }
 
 interface Replacement {

@@ -47,6 +47,8 @@ export async function writeLosses(store: EnvironmentStore, losses: Memory): Prom
 
 /** When machines may be replaced without anybody. */
 export interface HealingRules {
+  /** Whether a peer seal gets its key after a power loss of all servers. @default false */
+  readonly unseal?: boolean;
   /** How long a machine has to be lost, milliseconds: one that restarts is back sooner. */
   readonly patienceMs: number;
   /** Most machines that are replaced in an hour. */

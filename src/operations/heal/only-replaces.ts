@@ -26,6 +26,9 @@ const PER_MACHINE = [...CREATED_ROLES]
   .filter(([, role]) => ['machine', 'member', 'attachment'].includes(role))
   .map(([type]) => type);
 
+/** Resources whose update does nothing in a repair. */
+const SET_UP = ['quorate_service', 'quorate_backup_server'];
+
 /** Attributes of the cluster that change when a machine is replaced. */
 const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
 
@@ -45,6 +48,7 @@ export function otherChanges(json: unknown, slots: readonly string[]): readonly 
     .parse(json)
     .resource_changes.filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
     .flatMap(({ address, type, index, deposed, change }) => {
+      if (SET_UP.includes(type) && change.actions.join() === 'update') return [];
       const slot = PER_MACHINE.includes(type)
         ? String(index ?? (change.after ?? change.before)?.['slot'])
         : servers.get(address);

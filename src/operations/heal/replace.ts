@@ -3,7 +3,8 @@ import { providerPackage, writeImpliedMirror } from '../../distribution/index.js
 import { type Environment, findProjectDir } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { REPAIR_ONLY } from '../../schema/index.js';
+import { deployedWith } from '../../cluster/index.js';
+import { deployCommand, isService, QuorateError, REPAIR_ONLY } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
 import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
@@ -17,10 +18,15 @@ export interface LastStack {
   readonly stack: SynthesisedStack;
 }
 
-/** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration */
+/** @throws QuorateError `QRT-HEAL-NOTHING-KEPT` when no deploy has left its configuration; `QRT-HEAL-MORE` */
 export async function lastStack({ cwd }: Pick<CommandIO, 'cwd'>, environment: Environment): Promise<LastStack> {
   const { name } = environment;
   const last = await readLastDeploy(environment);
+  const hasOtherProviders = /^provider "(?!.*\/quorate")/m.test(last.files['.terraform.lock.hcl'] ?? '');
+  if (isService(process.env) && hasOtherProviders && (await deployedWith(environment.store)) === 'terraform') {
+    const message = "the service has OpenTofu, which would change the addresses of the other providers in Terraform's state";
+    throw new QuorateError('QRT-HEAL-MORE', message, `Replace the machine with \`${deployCommand(name)}\`.`);
+  }
   await chooseTerraform(cwd, name);
   // As deep as the stack's own directory, because configurations contain relative paths.
   const dir = join(stackDir(findProjectDir(cwd), name), '..', '..', 'heal', name);

@@ -1,7 +1,7 @@
 // The routine work of `heal --watch`. Each duty is an operation that also has its own command.
 import type { ClusterSpec } from '../../cluster/index.js';
 import { type Environment, observeCluster } from '../../environment/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { isService, QuorateError } from '../../schema/index.js';
 import { namesCertificateDue, renewNamesCertificate } from '../certificates/names-certificate.js';
 import { renewCertificatesJob } from '../certificates/renew.js';
 import { restoreDrillJob } from '../drills/restore.js';
@@ -15,11 +15,16 @@ const HOUR_MS = 3_600_000;
 /** Nodes renew their own certificates before this, unless their CA forbids it. `status` warns at 21 days. */
 const NODE_RENEWAL_MS = 25 * 24 * HOUR_MS;
 
+/** A deploy starts the service. A drill would hold the lock that the operator's next command needs. */
+const AFTER_DEPLOY_S = 3_600;
+
 /** What the service does besides repairs. */
 export interface RoutineRules extends HealingRules {
   readonly reboot: boolean;
   /** Time between two restore drills, in milliseconds; 0 for none. */
   readonly drillMs: number;
+  /** Whether a drill restores the snapshot's copy outside the cluster. @default false */
+  readonly fromCopy?: boolean;
 }
 
 export interface DutyContext {
@@ -42,18 +47,18 @@ export interface Duty {
   due(context: DutyContext): Promise<(() => Promise<void>) | null>;
 }
 
-export function dutiesOf({ reboot, drillMs, window, patienceMs }: RoutineRules): readonly Duty[] {
+export function dutiesOf({ reboot, drillMs, fromCopy = false, window, patienceMs }: RoutineRules): readonly Duty[] {
   // With the default patience, this stays below the five failures an hour that Let's Encrypt allows.
   const doubling = (failures: number) => Math.min(Math.max(patienceMs, 10_000) * 2 ** (failures - 1), 12 * HOUR_MS);
   const duties: Duty[] = [
     { code: 'QRT-RENEWAL-FAILED', tolerated: 1, allows: () => true, retryMs: doubling, due: renewal },
   ];
   if (drillMs > 0) {
-    const due: Duty['due'] = (context) => restoreDrill(context, drillMs);
+    const due: Duty['due'] = (context) => restoreDrill(context, drillMs, fromCopy);
     duties.push({
       code: 'QRT-DRILL-FAILED',
       tolerated: 0,
-      allows: (_, isRepaired) => isRepaired,
+      allows: (_, isRepaired) => isRepaired && !(isService(process.env) && process.uptime() < AFTER_DEPLOY_S),
       retryMs: doubling,
       due,
     });
@@ -93,11 +98,11 @@ async function expiringNode(environment: Environment): Promise<string | null> {
   return expiring ? `the certificate of ${expiring.machine.id} expires soon` : null;
 }
 
-async function restoreDrill(context: DutyContext, everyMs: number): ReturnType<Duty['due']> {
+async function restoreDrill(context: DutyContext, everyMs: number, fromCopy: boolean): ReturnType<Duty['due']> {
   const { environment, spec, progress } = context;
   if (spec.snapshots === null || (await hasRecentDrill(environment, everyMs))) return null;
   return async () => {
-    const job = restoreDrillJob(environment, { keepsCopy: false });
+    const job = restoreDrillJob(environment, { keepsCopy: false, fromCopy });
     const { snapshot } = await runOperation(environment, spec, 'drill-restore', job, context);
     progress(`${environment.name}: snapshot ${snapshot} was restored in the sandbox`);
   };

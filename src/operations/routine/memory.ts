@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { shared } from '../../lib/index.js';
 import { problem, reasonOf } from '../../schema/index.js';
-import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument, who } from '../../state/index.js';
+import { type LastCheck, RECORD_EVERY_MS, writeLastCheck } from '../status/last-check.js';
 import { keyOf, type OpenProblem, openProblem, type ProblemEvent, problemEvent } from './events.js';
 
 const KEY = 'cluster/routine';
@@ -31,6 +32,7 @@ export class RoutineMemory {
   failed: z.infer<typeof failure>[] = [];
   /** The state as the store has it; undefined until it was read. */
   #saved: string | undefined;
+  #recordedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly store: EnvironmentStore,
@@ -67,8 +69,18 @@ export class RoutineMemory {
     });
   }
 
+  /** Records for `status` that the cluster was checked. @param intervalMs null for a scheduled job */
+  recordCheck(intervalMs: number | null, recipients: Pick<LastCheck, 'webhook' | 'heartbeat'>): Promise<void> {
+    return this.#alone('dated', async () => {
+      if (performance.now() - this.#recordedAt < RECORD_EVERY_MS || !(await readSpec(this.store))) return;
+      const every = intervalMs && Math.max(intervalMs, RECORD_EVERY_MS) / 1_000;
+      await writeLastCheck(this.store, { when: new Date().toISOString(), by: who(), every, ...recipients });
+      this.#recordedAt = performance.now();
+    });
+  }
+
   /** Watcher and worker share one request, however long the store takes. */
-  #alone(what: 'read' | 'saved', work: () => Promise<void>): Promise<void> {
+  #alone(what: 'read' | 'saved' | 'dated', work: () => Promise<void>): Promise<void> {
     const noted = () => work().catch((error) => this.note(`the service's state was not ${what}: ${reasonOf(error)}`));
     return shared(`${KEY} of ${this.store.location} is ${what}`, noted);
   }

@@ -22,6 +22,10 @@ export function defaultFormat(url: string): Webhook['format'] {
   return /^https:\/\/hooks\.slack\.com\/services\//i.test(url) ? 'slack' : 'json';
 }
 
+export function isWebUrl(text: string): boolean {
+  return text.length <= LONGEST_URL && /^https?:\/\/\S+$/.test(text) && URL.canParse(text);
+}
+
 /** The URL in the file of this option. @throws QuorateError `QRT-NOTIFY` */
 export async function readUrl(option: string, file: string): Promise<string> {
   // The user may have given the URL in place of a file name.
@@ -35,7 +39,7 @@ export async function readUrl(option: string, file: string): Promise<string> {
     throw refusal(`cannot be read (${error.code})`);
   });
   const url = bytes.length > LONGEST_URL ? '' : textOf(bytes).trim();
-  if (/^https?:\/\/\S+$/.test(url) && URL.canParse(url)) return url;
+  if (isWebUrl(url)) return url;
   throw refusal('does not hold a URL');
 }
 

@@ -69,6 +69,7 @@ export class Routine {
       while (!signal.aborted) {
         const { outage, dueAt } = await this.#round(parts, signal);
         if (!signal.aborted) await this.#beat(outage);
+        await this.#recordCheck(outage, intervalMs);
         this.#watchLog.endPass();
         await sleep(Math.min(Math.min(outage.at + intervalMs, dueAt) - Date.now(), intervalMs), signal);
       }
@@ -106,6 +107,7 @@ export class Routine {
     if (signal.aborted) return result;
     await this.#memory.save();
     await this.#beat(round.outage);
+    await this.#recordCheck(round.outage, null);
     const isAwaited = (check: string) => result === 'waiting' && check === 'nodes';
     const needsPerson = this.#memory.open.some(({ announced, check }) => announced && !isAwaited(check));
     return needsPerson && result !== 'failed' ? 'refused' : result;
@@ -153,6 +155,13 @@ export class Routine {
         return this.#watchLog.note(`the webhook failed, and is tried again at the next check: ${failure}`);
       memory.unsent = memory.unsent.filter((one) => one !== event);
     }
+  }
+
+  /** A service that cannot see the cluster has not checked it. */
+  async #recordCheck({ verdict }: Check, intervalMs: number | null): Promise<void> {
+    const { webhook, heartbeat } = this.recipients;
+    const recipients = { webhook: webhook !== undefined, heartbeat: heartbeat !== undefined };
+    if (verdict !== 'unknown') await within(SAVE_MS, this.#memory.recordCheck(intervalMs, recipients));
   }
 
   /** The heartbeat says that no news is good news. So it needs an observation, and that people know what is wrong. */

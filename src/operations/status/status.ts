@@ -27,6 +27,7 @@ import { lastDrill } from '../drills/restore-record.js';
 import { endpointNotes } from './endpoint.js';
 import { asNote, withFindings } from './findings.js';
 import { futureDates } from './future-dates.js';
+import { type LastCheck, readLastCheck } from './last-check.js';
 import { networkFindings } from './network.js';
 import { returnedProcesses } from './old-process.js';
 import { readFirewalls } from './servers.js';
@@ -44,6 +45,8 @@ export interface Status extends StatusReport {
   readonly notes?: readonly string[];
   /** Advice, without a bearing on `healthy`. Null without a cluster, or if it cannot be read: `doctor` reports why. */
   readonly recovery?: Recovery | null;
+  /** The last check that a service has recorded; null for none. */
+  readonly service?: LastCheck | null;
 }
 
 /** The report of `quorate status`; undefined before the first deploy. Changes nothing. */
@@ -108,6 +111,7 @@ export async function readStatus(
     restore_drill: restoreDrill,
     escrow,
     recovery: await readRecovery(environment, observed.spec, report).catch(() => null),
+    service: await readLastCheck(environment.store).catch(() => null),
     last_refusal,
     notes: [
       ...(isOlder ? [newerSettings(report.environment)] : []),

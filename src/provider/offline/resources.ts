@@ -136,6 +136,8 @@ export const OFFLINE_RESOURCES: readonly Resource<OfflineRun>[] = [
     plan: ({ set }) => set('enrolled', true),
     deployed: ({ machine_id }) => ({ id: machine_id }),
   }),
+  offline(schemas.quorateBackupServer, { plan: ({ set }) => set('converged', true) }),
+  offline(schemas.quorateService, { plan: ({ set }) => set('converged', true) }),
   offline(schemas.quorateSeal, { plan: ({ set }) => set('status', 'running') }),
   offline(schemas.quorateLoadBalancer, {
     plan: ({ set }) => set('status', 'running'),

@@ -23,7 +23,8 @@ export function describeNewCluster({ values, raw }: FleetCluster, masker: Masker
   const holders = at('custody', 'type') === 'lab' ? say`kept in the store` : say`encrypted to their holders`;
   const every = at('snapshots', 'every');
   const interval = typeof every === 'number' ? intervalOf(every) : shown(every);
-  const copies = at('snapshots', 'storage') === null ? say`on the nodes only` : say`copied to object storage`;
+  const place = at('snapshots', 'storage', 'sftp') ? say`another server` : say`object storage`;
+  const copies = at('snapshots', 'storage') === null ? say`on the nodes only` : say`copied to ${place}`;
   const safeguards = [
     isSet('snapshots') ? say`snapshots every ${interval}, ${copies}` : say`no scheduled snapshots`,
     at('deletion_protection') === false ? say`no deletion protection` : say`deletion protection`,

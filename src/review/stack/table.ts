@@ -115,7 +115,50 @@ const hostKey: Leaf = {
       : [weaker('another server is trusted under this address')],
 };
 
+/** `setUpFindings` judges another address. */
+const outsideHost = (name: string) =>
+  ({
+    name: `platform.${name}`,
+    fields: {
+      address: { judge: always({ related: ['QRV-ACCESS-GRANTED'] }) },
+      user: HARMLESS,
+      port: HARMLESS,
+      identity_file: DERIVED,
+      host_key: { format: 'hidden', judge: always(weaker('another server is trusted')) },
+    },
+  }) as const;
+
+const recipient = (name: string, reason: string): Leaf => ({
+  name: `platform.operationsHost.${name}`,
+  judge: presence({ removed: { code: 'QRV-MONITORING-OFF', reason } }),
+});
+
 export const TABLE: Table = {
+  quorateBackupServer: {
+    ...derived('environment', 'credentials_id', 'id', 'converged'),
+    host: outsideHost('backupServer'),
+  },
+  quorateService: {
+    ...derived('environment', 'servers', 'image', 'bake', 'copies', 'id', 'converged'),
+    host: outsideHost('operationsHost'),
+    source_address: {
+      name: 'platform.operationsHost.privateAddress',
+      judge: always(weaker('the servers accept the service’s key from another address')),
+    },
+    webhook_id: recipient('webhookId', 'problems are only logged'),
+    webhook_format: { ...HARMLESS, name: 'platform.operationsHost.webhookFormat' },
+    heartbeat_id: recipient('heartbeatId', 'nobody is told if the service stops'),
+    reboot_window: { ...HARMLESS, name: 'platform.operationsHost.rebootWindow' },
+    drill_days: {
+      name: 'platform.operationsHost.drillDays',
+      judge: ({ after }) => (after ? [] : [{ code: 'QRV-CHECK-REMOVED', reason: 'backups are no longer tested' }]),
+    },
+    unseal: {
+      name: 'platform.operationsHost.unseal',
+      default: false,
+      judge: direction({ up: { related: ['QRV-ACCESS-GRANTED'] } }),
+    },
+  },
   quorateCluster: CLUSTER,
   quorateImage: IMAGE,
   quorateMachine: {

@@ -76,6 +76,11 @@ export const CATALOGUE = {
   'QRV-PUBLIC-ADDRESS': rule('security', 'approval', 'Something becomes reachable under a public address.'),
   'QRV-AUDIT-OFF': rule('security', 'approval', 'Audit logging is removed or disabled.'),
   'QRV-TLS-WEAKER': rule('security', 'approval', 'The cluster accepts an older version of TLS.'),
+  'QRV-ACCESS-GRANTED': rule(
+    'security',
+    'approval',
+    'Quorate adds an account to a server, or lets the service unseal.',
+  ),
   'QRV-SETTING-WEAKER': rule('security', 'approval', 'A security option of the cluster gets weaker.'),
   'QRV-CODE-CHANGED': rule('security', 'approval', 'Other code runs on the nodes, or with the deploy credentials.'),
   'QRV-DESTINATION-CHANGED': rule('security', 'approval', 'Snapshots or audit logs go to another destination.'),

@@ -12,6 +12,7 @@ import { type Offline, offlineFindings } from './offline.js';
 import { quorumContext } from './quorum/context.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
+import { setUpFindings } from './security/set-up.js';
 import { Surroundings } from './security/surroundings.js';
 import {
   actionFindings,
@@ -68,6 +69,7 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
     ...checkFindings(evidence.checks),
     ...actionFindings(evidence.actions),
     ...optionFindings(plan, masker),
+    ...setUpFindings(plan, masker),
     ...unjudgedFindings(items, masker),
   ];
   const edits = fleets.map((fleet) => judgeEdits(plan, fleet, drafts, masker));

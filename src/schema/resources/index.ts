@@ -23,6 +23,7 @@ export * from './placeholder.js';
 export * from './preflight.js';
 export * from './provider.js';
 export * from './seal.js';
+export * from './set-up.js';
 export * from './slots.js';
 export * from './stock-machine.js';
 export * from './storage-lock.js';

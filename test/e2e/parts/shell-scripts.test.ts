@@ -18,6 +18,7 @@ import { HostShell } from '../../../src/drivers/hosted/shell.js';
 import { Staging } from '../../../src/drivers/hosted/staging.js';
 import { swapRisks } from '../../../src/drivers/hosted/swap.js';
 import { bootScriptOf, unitOf } from '../../../src/drivers/hosted/unit.js';
+import { openEnvironment } from '../../../src/environment/index.js';
 import { installedFiles, serviceFiles } from '../../../src/image/machine/installed-files.js';
 import { provision } from '../../../src/image/machine/provision.js';
 import { downloadOn, runOn } from '../../../src/image/machine/remote.js';
@@ -35,6 +36,15 @@ import { connectFrom } from '../../../src/operations/adopt/installation/client.j
 import { readFiles, readProcess } from '../../../src/operations/adopt/installation/process.js';
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
+import {
+  hasBackupAccount,
+  installBackupAccount,
+  removeBackupAccount,
+} from '../../../src/operations/set-up/backup-server.js';
+import { textFile } from '../../../src/operations/set-up/directory.js';
+import { finishSetUp } from '../../../src/operations/set-up/finish.js';
+import * as programs from '../../../src/operations/set-up/programs.js';
+import { hasService, installService, removeService, startService } from '../../../src/operations/set-up/service.js';
 import { cleanAndVerify, prepareForAmazon } from '../../../src/platforms/aws/image/amazon-machine.js';
 import { assertSystem } from '../../../src/platforms/aws/image/base-ami.js';
 import { assertServerCertificate } from '../../../src/platforms/hosts/server-certificate.js';
@@ -216,6 +226,26 @@ async function setUpMachine(): Promise<void> {
   );
 }
 
+async function setUpProduction(): Promise<void> {
+  const project = await temporaryDir();
+  writeFileSync(join(project, 'cdktf.json'), '{}');
+  const context = { environment: openEnvironment(project, 'prod'), signal, progress, warn: progress };
+  const backup = partial({ host: HOST, credentials_id: 'backup' });
+  const options = { webhook_id: null, heartbeat_id: null, copies: IP, drill_days: 7 };
+  const service = partial({ environment: 'prod', host: HOST, servers: [{ address: IP, ip: IP }], ...options });
+  for (const name of ['programFiles', 'imageFiles'] as const)
+    vi.spyOn(programs, name).mockResolvedValue([textFile('a', '')]);
+  vi.spyOn(programs, 'programsDigest').mockResolvedValue(SUM);
+  const answers = { 'ssh-keygen -y': `ssh-ed25519 ${'A'.repeat(68)}\n${IP}`, uname: 'x86_64', 'systemd-run': 'passed' };
+  connection.answer = (script) => Object.entries(answers).find(([word]) => script.includes(word))?.[1] ?? '';
+  await installBackupAccount(context, backup);
+  await settle(
+    ...[hasBackupAccount, removeBackupAccount].map((call) => call(context, backup)),
+    ...[installService, startService, hasService].map((call) => call(context, service)),
+    ...[removeService(context, service, null), finishSetUp(context, service, partial({}))],
+  );
+}
+
 /** The scripts that are stored on a server, and those in its units. */
 async function storedScripts(): Promise<string[]> {
   const files = await installedFiles('.', 'engine/bao');
@@ -244,6 +274,7 @@ describe.runIf(process.env['CI'] || existsSync(SHELLCHECK))('ShellCheck', () => 
     for (const send of [examineServer, operateNodes, sendImage, adoptServer])
       await HostShell.on(HOST, { project: '.' }, send);
     await setUpMachine();
+    await setUpProduction();
 
     const senders = [...sendersInSources()];
     expect(senders.length).toBeGreaterThan(70);

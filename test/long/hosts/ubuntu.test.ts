@@ -1,14 +1,12 @@
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NEWEST_TESTED } from '../../../src/schema/index.js';
 import { footprintOf, requirePassword } from '../../support/platforms/hosts/servers.js';
 import { Team } from '../../support/platforms/hosts/team.js';
+import { typeOn } from '../../support/platforms/hosts/terminal.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const timeout = 1_200_000;
@@ -41,19 +39,8 @@ describe.runIf(HAS_RIG)('Ubuntu 26.04 and Debian 12, with a sudo password and ne
   }, timeout);
   afterAll(() => team?.stop());
 
-  /** Types a line on a terminal, and expects exactly one prompt for each answer. Returns what the terminal showed. */
   async function type(line: string, answers = [PASSWORD], exitCode = 0): Promise<string> {
-    const { lab } = team;
-    const script = `stty cols 200 rows 50; PATH=$PWD/node_modules/.bin:$PATH; ${line}`;
-    const [program = '', ...words] = [...lab.wrapper, 'script', '-qec', script, '/dev/null'];
-    const terminal = spawn(program, words, { cwd: lab.dir, env: lab.environmentVariables(), timeout });
-    let [shown, prompts] = ['', 0];
-    terminal.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-      shown += stripVTControlCharacters(chunk).replaceAll('\r', '');
-      if (shown.split('(not shown): ').length - 1 > prompts) terminal.stdin.write(`${answers[prompts++] ?? ''}\n`);
-    });
-    const [code] = await once(terminal, 'close');
-    expect({ code, prompts }, shown.slice(-5_000)).toEqual({ code: exitCode, prompts: answers.length });
+    const shown = await typeOn(team.lab, line, answers, exitCode);
     expect(shown).not.toContain(SECRET);
     return shown;
   }

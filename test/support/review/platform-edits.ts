@@ -57,7 +57,38 @@ const onServers = ({ first, auditFiles = [], loopbackListener, ...rest }: { firs
   ...rest,
 });
 
+const GRANTED = 'ACCESS-GRANTED';
+
+/** The options of the operations host or the backup server. */
+const outsideCases = (role: string, more: [string, object, object, string, string][]) =>
+  casesOf(
+    (props: object) => ({
+      snapshots: Snapshots.every('1h'),
+      platform: Platform.hosts(
+        [1, 2, 3].map((n) => ({ address: `10.0.0.${n}` })),
+        { [role]: { address: '10.0.0.20', hostKey: hostKey('A'), ...props } },
+      ),
+    }),
+    [
+      [`platform.${role}.address`, {}, { address: '10.0.0.21' }, GRANTED, GRANTED],
+      [`platform.${role}.user`, {}, { user: 'ops' }, '', ''],
+      [`platform.${role}.port`, {}, { port: 2222 }, '', ''],
+      [`platform.${role}.hostKey`, {}, { hostKey: hostKey('B') }, WEAKER, WEAKER],
+      ...more,
+    ],
+  );
+
 export const PLATFORM_EDITS: readonly Case[] = [
+  ...outsideCases('backupServer', []),
+  ...outsideCases('operationsHost', [
+    ['platform.operationsHost.privateAddress', {}, { privateAddress: '10.0.0.21' }, WEAKER, WEAKER],
+    ['platform.operationsHost.webhookId', { webhookId: '1' }, {}, 'MONITORING-OFF', ''],
+    ['platform.operationsHost.webhookFormat', {}, { webhookFormat: 'slack' }, '', ''],
+    ['platform.operationsHost.heartbeatId', { heartbeatId: '1' }, {}, 'MONITORING-OFF', ''],
+    ['platform.operationsHost.rebootWindow', {}, { rebootWindow: '02:00-05:00' }, '', ''],
+    ['platform.operationsHost.drillDays', {}, { drillDays: 0 }, 'CHECK-REMOVED', ''],
+    ['platform.operationsHost.unseal', {}, { unseal: true }, GRANTED, ''],
+  ]),
   ...casesOf(
     (props: object) => onServers(props),
     [

@@ -71,6 +71,19 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   environment = "prod"
   site        = { type = "ec2", region = "eu-west-1" }
 }`,
+  quorate_backup_server: `resource "quorate_backup_server" "backup" {
+  environment    = "prod"
+  host           = { address = "10.0.0.30", host_key = "ssh-ed25519 AAAA…" }
+  credentials_id = "quorate-backup-key.1"
+}`,
+  quorate_service: `resource "quorate_service" "service" {
+  environment = "prod"
+  host        = { address = "10.0.0.20", host_key = "ssh-ed25519 AAAA…" }
+  servers     = [for ip in ["10.0.0.11", "10.0.0.12", "10.0.0.13"] : { address = ip, ip = ip }]
+  image       = quorate_image.image.digest
+  bake        = jsonencode(quorate_image.image)
+  depends_on  = [quorate_cluster.cluster]
+}`,
   quorate_storage_lock: `resource "quorate_storage_lock" "snapshots" {
   environment = "prod"
   site        = quorate_operator.operator.site

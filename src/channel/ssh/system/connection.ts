@@ -67,6 +67,11 @@ export class SystemSsh {
     return this.#anyway(remoteCommand(script));
   }
 
+  /** Makes the next {@link open} log in again. Sessions that are open continue. */
+  async endSharing(): Promise<void> {
+    await once(spawn('ssh', ['-O', 'stop', ...this.to.args], { cwd: this.to.directory, stdio: 'ignore' }), 'exit');
+  }
+
   /** Lets the master exit once nobody has used it for a minute. */
   close(): void {
     this.hold.destroy();

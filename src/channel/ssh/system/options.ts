@@ -4,7 +4,7 @@ import { homedir, userInfo } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { hexSha256, runtimeDirectory, socketPath, writeFileAtomically } from '../../../lib/index.js';
-import { type Host, reasonOf } from '../../../schema/index.js';
+import { type Host, isService, reasonOf } from '../../../schema/index.js';
 import { cannotLogIn } from './failure.js';
 
 /** The files that OpenSSH tries, below `~/.ssh`. */
@@ -50,7 +50,13 @@ export interface Destination {
  * @throws QuorateError `QRT-HOST-LOGIN` when `ssh` is missing or rejects its configuration; `QRT-RUNTIME-DIR`
  */
 export async function destinationOf(host: Host, project: string, signal?: AbortSignal): Promise<Destination> {
-  const { address, user, port, host_key: pinned, identity_file: named } = host;
+  const { address, host_key: pinned } = host;
+  // The service has its own login, which is in its SSH configuration.
+  const {
+    user,
+    port,
+    identity_file: named,
+  } = isService(process.env) ? { user: null, port: null, identity_file: null } : host;
   const directory = await runtimeDirectory();
   const identityFile = named && (named.startsWith('~/') ? join(homedir(), named.slice(2)) : resolve(project, named));
   if (identityFile !== null && /\$\{|[\n\r\0]/.test(identityFile)) {

@@ -33,8 +33,8 @@ async function workstation() {
   const node = (...args: string[]) => execa(process.execPath, args, { cwd: project, env, reject: false, all: true });
 
   /** Runs `init` on a terminal, and gives each answer when its question has appeared. */
-  async function converse(dialogue: readonly (readonly [question: string, answer: string])[]) {
-    const line = `${process.execPath} ${QUORATE} init --hosts localhost --no-install`;
+  async function converse(dialogue: readonly (readonly [question: string, answer: string])[], more = '') {
+    const line = `${process.execPath} ${QUORATE} init --hosts localhost --no-install ${more}`;
     const options = { cwd: project, env: { ...process.env, ...env }, timeout: 100_000 };
     const terminal = spawn('script', ['-qec', line, '/dev/null'], options);
     const left = [...dialogue];
@@ -103,14 +103,45 @@ describe.runIf(HAS_SSHD && process.getuid?.() === 0)('init --hosts', () => {
       ['[done]', ''],
       ['needed? [2]', '1'],
       ['needed? [2]', '3'],
+      ['host) [none]', 'localhost'],
+      ['host) [none]', ''],
+      ['BUCKET) [none]', 's3://acme'],
+      ['BUCKET) [none]', ''],
       ['[Y/n]', ''],
     ]);
     expect(code, shown).toBe(0);
-    expect(shown).toContain('holds no PGP key');
+    expect(shown).toMatch(/holds no PGP key.*which is in use.*Without --ops.*bucket is invalid.*Without --backup/s);
     expect(holders().map(({ name }) => name)).toEqual(['alice', 'bob', 'carol']);
     expect(stack()).toContain('threshold: 3 }');
     expect(stack()).not.toMatch(/^ *(user|port|names):/m);
     expect(existsSync(path.join(home, '.config'))).toBe(false);
+  });
+
+  test('takes holders from an option, and keeps a typed URL off the screen and out of the stack', async () => {
+    const { home, project, converse, stack, holders } = await workstation();
+    const { target } = await Sshd.start();
+    const url = 'https://hooks.example/secret-path';
+    writeFileSync(path.join(home, 'alice'), (await person('alice')).armored);
+    writeFileSync(path.join(home, '.ssh/id_ecdsa'), target.privateKey, { mode: 0o600 });
+    const dialogue = [
+      ['continue connecting', 'yes'],
+      ['host) [none]', `127.0.0.1:${target.port}`],
+      ['continue connecting', 'yes'],
+      ['BUCKET) [none]', ''],
+      ['problems (not shown)', 'no URL'],
+      ['problems (not shown)', url],
+      ['monitor (not shown)', ''],
+      ['[y/N]', 'y'],
+      ['[Y/n]', ''],
+    ] as const;
+    const { code, shown } = await converse(dialogue, '--holders ~/alice');
+    expect(code, shown).toBe(0);
+    expect(holders()).toMatchObject([{ name: 'alice' }]);
+    expect(stack()).toMatch(/operationsHost: .*webhookId: 'webhook',\s+unseal: true/s);
+    expect(shown).not.toContain(url);
+    expect((await execa('grep', ['-rlF', url, '.'], { cwd: project })).stdout).toMatch(
+      /^.\/.quorate\/prod\/working\/\S+$/,
+    );
   });
 
   test('writes nothing, and generates no key, when the operator declines', async () => {
@@ -118,6 +149,8 @@ describe.runIf(HAS_SSHD && process.getuid?.() === 0)('init --hosts', () => {
     const { code } = await converse([
       ['continue connecting', 'yes'],
       ['[only me]', ''],
+      ['host) [none]', ''],
+      ['BUCKET) [none]', ''],
       ['[Y/n]', 'n'],
     ]);
     expect([code, readdirSync(project), readdirSync(home)]).toEqual([1, [], ['.ssh']]);

@@ -73,8 +73,8 @@ Host *
     this.#trust(jump);
   }
 
-  async rent(name: string): Promise<Server> {
-    const [server] = (await makeServers(this.rig, [name])) as [Server];
+  async rent(name: string, image?: Image): Promise<Server> {
+    const [server] = (await makeServers(this.rig, [name], image && [image])) as [Server];
     await this.adopt(server);
     return server;
   }

@@ -96,9 +96,9 @@ export class Team extends BehindJumpHost {
   }
 
   /** Runs `init`, and commits what it would have written when the first of the releases was the newest. */
-  async init(newest: string = NEWEST_TESTED.openbao): Promise<void> {
+  async init(newest: string = NEWEST_TESTED.openbao, options: readonly string[] = []): Promise<void> {
     const hosts = this.servers.map(({ address }) => address).join(',');
-    const { exitCode, text } = await this.lab.quorate(['init', '--hosts', hosts, '--yes', '--no-install']);
+    const { exitCode, text } = await this.lab.quorate(['init', '--hosts', hosts, '--yes', '--no-install', ...options]);
     expect(exitCode, text).toBe(0);
     this.edit(`openbao('${newest}')`, `openbao('${this.releases[0]}')`);
     // The rig's addresses are not private, so the stack asks for the networks of its clients.

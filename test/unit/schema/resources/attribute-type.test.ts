@@ -53,6 +53,7 @@ describe('a resource type', () => {
     const schemas = Object.values(resources).filter((value) => typeof value === 'object' && 'shapes' in value);
     expect(schemas.map(({ type }) => type).toSorted()).toEqual([
       'quorate_attachment',
+      'quorate_backup_server',
       'quorate_cluster',
       'quorate_generation',
       'quorate_hosted_machine',
@@ -63,6 +64,7 @@ describe('a resource type', () => {
       'quorate_operator',
       'quorate_preflight',
       'quorate_seal',
+      'quorate_service',
       'quorate_slots',
       'quorate_stock_machine',
       'quorate_storage_lock',

@@ -1,0 +1,193 @@
+// What `init` asks about the operations host, backups and notifications. Every answer is checked, and nothing is written.
+import { readFile, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { askPassword, type CommandIO, textOf } from '../../lib/index.js';
+import { isWebUrl, readUrl } from '../../operations/routine/notify.js';
+import { isSameHost } from '../../operations/set-up/accounts.js';
+import { type BackupBucket, probeBucket } from '../../operations/set-up/probe-bucket.js';
+import { type Host, hasCode, QuorateError } from '../../schema/index.js';
+import { ask } from '../confirm.js';
+import { printError } from '../exit.js';
+import { parseHost } from './host-list.js';
+import { inspectServer, type Server } from './servers.js';
+
+export interface SetUpOptions {
+  readonly ops?: string;
+  readonly backup?: string;
+  readonly backupCredentialsFile?: string;
+  readonly webhookFile?: string;
+  readonly heartbeatFile?: string;
+  readonly unseal?: boolean;
+  readonly yes: boolean;
+}
+
+/** The answers. URLs and credentials are secret. */
+export interface SetUp {
+  readonly operations?: Server | undefined;
+  readonly backup?: Server | (BackupBucket & { readonly credentials: string; readonly encrypts: boolean }) | undefined;
+  readonly webhook?: string | undefined;
+  readonly heartbeat?: string | undefined;
+  readonly unseal?: boolean | undefined;
+}
+
+const LONGEST_CREDENTIALS = 32 * 1024;
+
+const QUESTIONS = {
+  ops: {
+    text: 'Operations host, for the shared store and the service ([user@]host)',
+    without: 'Without --ops, the store stays on this workstation, and nothing watches or repairs the cluster.',
+  },
+  backup: {
+    text: 'Place for backups ([user@]host, s3://BUCKET?region=REGION or https://ENDPOINT/BUCKET)',
+    without: 'Without --backup, the snapshots are lost with the servers.',
+  },
+  webhookFile: {
+    text: 'URL of a webhook for problems (not shown)',
+    without: 'Without --webhook-file, the service reports problems only in its log.',
+  },
+  heartbeatFile: {
+    text: 'URL of a heartbeat monitor (not shown)',
+    without: 'Without --heartbeat-file, nobody is told if the service stops.',
+  },
+} as const;
+
+/** @throws QuorateError `QRT-SET-UP` for an option that would have no effect */
+export function assertComplete({
+  ops,
+  backup,
+  backupCredentialsFile,
+  webhookFile,
+  heartbeatFile,
+  unseal,
+}: SetUpOptions) {
+  if (ops === undefined && (webhookFile ?? heartbeatFile ?? unseal) !== undefined)
+    throw refusal('--webhook-file, --heartbeat-file and --unseal are for the service', 'Add --ops USER@HOST.');
+  if (backupCredentialsFile !== undefined && !isBucket(backup ?? ''))
+    throw refusal('--backup-credentials-file is for a bucket', 'Add --backup with its URL.');
+}
+
+/**
+ * @param cluster its servers, and whether its stack is new. An existing one may have what the options leave out.
+ * @throws QuorateError `QRT-SET-UP`, `QRT-NOTIFY`, `QRT-CONFIRM`, and the errors of logins and of the bucket
+ */
+export async function askForSetUp(
+  io: CommandIO,
+  options: SetUpOptions,
+  cluster: { readonly hosts: readonly Host[]; readonly isNew: boolean },
+): Promise<SetUp> {
+  const mayAsk = io.interactive && !options.yes;
+  const answer = async <T>(name: keyof typeof QUESTIONS, check: (given: string) => Promise<T>, read = answerTo) => {
+    const given = options[name];
+    if (given !== undefined) return await check(given);
+    if (!cluster.isNew && (name === 'ops' || name === 'backup')) return undefined;
+    const checked = mayAsk ? await untilValid(io, () => read(`${QUESTIONS[name].text} [none]: `), check) : undefined;
+    if (checked === undefined) io.note(QUESTIONS[name].without);
+    return checked;
+  };
+  const server = async (option: string, given: string, others: readonly Host[]) =>
+    apart(await inspectServer(io, parseHost(given, option), options.yes), others);
+  const url = (name: 'webhookFile' | 'heartbeatFile', option: string) =>
+    answer(
+      name,
+      async (given) => (options[name] ? readUrl(option, resolve(io.cwd, given)) : typedUrl(given)),
+      askPassword,
+    );
+
+  const operations = await answer('ops', (given) => server('--ops', given, cluster.hosts));
+  const backup = await answer('backup', async (given) =>
+    isBucket(given)
+      ? await checkedBucket(
+          io,
+          bucketAt(given),
+          options.backupCredentialsFile ?? (mayAsk ? await answerTo('AWS credentials file: ') : ''),
+        )
+      : withEd25519(await server('--backup', given, [...cluster.hosts, ...(operations ? [operations.host] : [])])),
+  );
+  if (operations === undefined) return { backup };
+  const [webhook, heartbeat] = [
+    await url('webhookFile', '--webhook-file'),
+    await url('heartbeatFile', '--heartbeat-file'),
+  ];
+  const offer =
+    'May the service unseal after a power loss? Switching all servers off then no longer locks the cluster. [y/N] ';
+  const unseal = options.unseal ?? (mayAsk && /^y/i.test(await answerTo(offer)));
+  if (!unseal) io.note('Without --unseal, a person has to unseal the cluster after all its servers have lost power.');
+  return { operations, backup, webhook, heartbeat, unseal };
+}
+
+/** Undefined after an empty answer. */
+async function untilValid<T>({ note }: CommandIO, read: () => Promise<string>, check: (given: string) => Promise<T>) {
+  for (let given = await read(); given !== ''; given = await read()) {
+    try {
+      return await check(given.trim());
+    } catch (error) {
+      if (hasCode(error, 'QRT-CONFIRM')) throw error;
+      printError(error, note);
+    }
+  }
+  return undefined;
+}
+
+async function answerTo(question: string): Promise<string> {
+  const answer = await ask(question);
+  if (answer !== null) return answer;
+  throw new QuorateError('QRT-CONFIRM', 'the question was not answered', 'Nothing was written.');
+}
+
+function typedUrl(text: string): string {
+  if (isWebUrl(text)) return text;
+  throw new QuorateError('QRT-NOTIFY', 'that is not a URL', 'Enter one that begins with https:// or http://.');
+}
+
+function apart(server: Server, others: readonly Host[]): Server {
+  const { host, assigned, nodes = [] } = server;
+  const same = others.find((other) => isSameHost(other, host) || assigned.includes(other.address));
+  if (same === undefined && nodes.length === 0) return server;
+  throw refusal(
+    `${host.address} ${same ? `has the address or the host key of ${same.address}, which is in use` : 'runs a node'}`,
+    "Use a separate server: the store's keys open disks and snapshots, and one failure must not lose two of them.",
+  );
+}
+
+function withEd25519(server: Server): Server {
+  if (server.host.host_key.startsWith('ssh-ed25519')) return server;
+  throw refusal(
+    `${server.host.address} has no Ed25519 host key`,
+    'Run `ssh-keygen -A` there, and restart its SSH server.',
+  );
+}
+
+const isBucket = (given: string) => /^(s3|https?):/i.test(given);
+
+/** No error quotes the URL, which may have a key in it. */
+export function bucketAt(given: string): BackupBucket {
+  const url = URL.canParse(given) ? new URL(given) : undefined;
+  const isAmazon = url?.protocol === 's3:';
+  const [bucket = '', ...path] = `${isAmazon ? url.host : ''}${url?.pathname ?? ''}`.split('/').filter(Boolean);
+  const region = url?.searchParams.get('region') ?? (isAmazon ? '' : 'us-east-1');
+  const prefix = path.map((part) => `${part}/`).join('');
+  if (url && !url.username && /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket) && region && /^[\w./-]*$/.test(prefix))
+    return { bucket, region, prefix, endpoint: isAmazon ? null : url.origin };
+  throw refusal(
+    'the URL of the bucket is invalid',
+    'Use s3://BUCKET[/PREFIX]?region=REGION or https://ENDPOINT/BUCKET[/PREFIX][?region=REGION], without credentials.',
+  );
+}
+
+async function checkedBucket({ cwd, note }: CommandIO, bucket: BackupBucket, file: string) {
+  const path = resolve(cwd, file);
+  const read = async () => ((await stat(path)).size > LONGEST_CREDENTIALS ? '' : textOf(await readFile(path)).trim());
+  const credentials = await read().catch(() => '');
+  if (credentials === '') {
+    throw refusal(
+      `the bucket needs a readable credentials file of at most ${LONGEST_CREDENTIALS / 1024} KiB`,
+      'Add --backup-credentials-file FILE, in the format of ~/.aws/credentials, with one access key.',
+    );
+  }
+  note(`testing the bucket ${bucket.bucket}`);
+  return { ...bucket, credentials, encrypts: await probeBucket(bucket, credentials) };
+}
+
+function refusal(message: string, fix: string): QuorateError {
+  return new QuorateError('QRT-SET-UP', message, `Nothing was written. ${fix}`);
+}

@@ -1,0 +1,121 @@
+// The operations host and the backup server of a cluster on existing servers (decision 069).
+import { Annotations, type TerraformResource } from 'cdktf';
+import type { Construct } from 'constructs';
+import { accountName, BACKUP_FOLDER, BACKUP_KEY_PREFIX, type Host, ipOf, sealSecretId } from '../../schema/index.js';
+import { timeWindow } from '../../schema/resources/index.js';
+import { checked } from '../checked.js';
+import { QuorateBackupServer, QuorateService } from '../l1/index.js';
+import { type SnapshotStorage, storageOf } from '../object-storage.js';
+import { pinned } from '../pinned.js';
+import type { PlacementRequest } from '../placement.js';
+import { type CheckedHost, checkedLogin } from './checks.js';
+import type { BackupServerProps, OperationsHostProps, OutsideServerProps } from './props.js';
+
+export interface SetUpProps {
+  readonly operationsHost: OperationsHostProps | undefined;
+  readonly backupServer: BackupServerProps | undefined;
+}
+
+/** @throws Error unless each of these servers is valid, and apart from the cluster and from the other */
+export function assertApart(setUp: SetUpProps, hosts: readonly CheckedHost[]): void {
+  const namesOf = ({ address, host_key }: Host, more: readonly (string | undefined)[]) =>
+    [address, host_key?.split(' ')[1], ...more].filter((name) => name !== undefined);
+  const taken = hosts.map((one) => ({
+    role: `the host ${one.address}`,
+    names: namesOf(one, one.nodeAddresses.map(ipOf)),
+  }));
+  for (const role of ['operationsHost', 'backupServer'] as const) {
+    const props = setUp[role];
+    if (props === undefined) continue;
+    if (!props.hostKey) throw new Error(`${role} needs a hostKey: the line in its /etc/ssh/ssh_host_ed25519_key.pub`);
+    const names = namesOf(checkedLogin(props), [props.privateAddress]);
+    const same = taken.find((other) => other.names.some((name) => names.includes(name)));
+    if (same) {
+      throw new Error(
+        `${role} has the address or the host key of ${same.role}. Use a separate server: the store's keys open disks and snapshots, and one failure must not lose two of them`,
+      );
+    }
+    taken.push({ role, names });
+  }
+}
+
+/** Declares both. Returns where snapshots are copied to, and what the cluster has to wait for. */
+export function declareSetUp(
+  scope: Construct,
+  request: PlacementRequest,
+  { operationsHost, backupServer }: SetUpProps,
+  hosts: readonly CheckedHost[],
+): { readonly storage: SnapshotStorage | null; readonly dependsOn: readonly TerraformResource[] } {
+  const backup = backupServer && declareBackupServer(scope, request, backupServer);
+  const storage = backup?.storage ?? request.snapshots?.storage ?? null;
+  if (operationsHost) declareService(scope, request, operationsHost, { hosts, storage });
+  return { storage, dependsOn: backup ? [backup.resource] : [] };
+}
+
+function declareBackupServer(scope: Construct, { environment, snapshots }: PlacementRequest, props: BackupServerProps) {
+  if (!snapshots) throw new Error("backupServer needs a schedule, for example snapshots: Snapshots.every('1h')");
+  if (snapshots.storage) throw new Error('Snapshots have one destination: remove backupServer or copyTo');
+  const credentialsId = `${BACKUP_KEY_PREFIX}${checked('backupServer.keyId', sealSecretId.max(32), props.keyId ?? '1')}`;
+  const storage = storageOf({
+    host: props.privateAddress ?? props.address,
+    port: props.privatePort ?? props.port ?? 22,
+    user: accountName('backup', environment),
+    folder: BACKUP_FOLDER,
+    hostKey: props.hostKey,
+    credentialsId,
+  });
+  const resource = new QuorateBackupServer(scope, 'backup', { environment, host: hostOf(props), credentialsId });
+  return { storage, resource: pinned(resource, 'backup') };
+}
+
+function declareService(
+  scope: Construct,
+  { environment, image, seal, certificate, snapshots }: PlacementRequest,
+  props: OperationsHostProps,
+  { hosts, storage }: { readonly hosts: readonly CheckedHost[]; readonly storage: SnapshotStorage | null },
+): void {
+  if (props.unseal && seal !== undefined && seal.type !== 'peers')
+    throw new Error(`operationsHost.unseal needs Seal.peers(), and the seal is ${seal.type}`);
+  if (certificate?.source) {
+    Annotations.of(scope).addWarning(
+      "The operations host does not have the project's files, so its service may be unable to renew the certificate for `names`. It reports that, and a deploy renews it.",
+    );
+  }
+  const location = storage && [
+    storage.sftp?.host ?? storage.endpoint,
+    storage.sftp?.folder ?? storage.bucket,
+    storage.prefix,
+  ];
+  const service = new QuorateService(scope, 'service', {
+    environment,
+    host: hostOf(props),
+    sourceAddress: props.privateAddress ?? null,
+    servers: hosts
+      .map((one) => ({ ...attributesOf(one), ip: ipOf(one.nodeAddresses[0] ?? '') }))
+      .toSorted((a, b) => a.ip.localeCompare(b.ip, 'en')),
+    image: image.digest,
+    bake: '${jsonencode(quorate_image.image)}',
+    copies: location?.filter(Boolean).join(' ') ?? null,
+    webhookId: secretName('webhookId', props.webhookId),
+    webhookFormat: props.webhookFormat ?? null,
+    heartbeatId: secretName('heartbeatId', props.heartbeatId),
+    rebootWindow: checked('operationsHost.rebootWindow', timeWindow.nullable(), props.rebootWindow ?? null),
+    drillDays: props.drillDays ?? (snapshots && seal?.type !== 'shamir' ? 7 : 0),
+    unseal: props.unseal ?? false,
+  });
+  pinned(service, 'service').addOverride('depends_on', ['quorate_cluster.cluster']);
+}
+
+/** The error does not show the value, which may be the URL itself. */
+function secretName(option: string, id: string | undefined): string | null {
+  if (id === undefined || sealSecretId.safeParse(id).success) return id ?? null;
+  throw new Error(
+    `operationsHost.${option} is the name of a stored URL, and not the URL. Pass the URL to \`quorate keys credentials ENV --id NAME\` on standard input`,
+  );
+}
+
+const hostOf = (props: OutsideServerProps) => ({ ...attributesOf(checkedLogin(props)), hostKey: props.hostKey.trim() });
+
+function attributesOf({ address, user, port, host_key: hostKey, identity_file: identityFile }: Host) {
+  return { address, user, port, hostKey, identityFile };
+}

@@ -1,0 +1,34 @@
+// When the service last looked at the cluster.
+import * as z from 'zod';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
+
+const KEY = 'cluster/last-check';
+/** A bucket with versioning keeps every write, so the service records a check at most this often. */
+export const RECORD_EVERY_MS = 5 * 60_000;
+
+const lastCheck = z.object({
+  /** ISO 8601. */
+  when: z.string(),
+  /** User and host. */
+  by: z.string(),
+  /** Seconds until the next record; null for a scheduled job, whose period is unknown. */
+  every: z.number().nullable(),
+  /** Whether it has one. */
+  webhook: z.boolean(),
+  heartbeat: z.boolean(),
+});
+export type LastCheck = z.infer<typeof lastCheck>;
+
+/** Null if no service has recorded one. */
+export async function readLastCheck(store: EnvironmentStore): Promise<LastCheck | null> {
+  return (await readDocument(store, KEY, lastCheck)) ?? null;
+}
+
+export async function writeLastCheck(store: EnvironmentStore, check: LastCheck): Promise<void> {
+  await store.put(KEY, encodeJson(check));
+}
+
+/** Whether three records are missing. A scheduled job is expected daily. @param now milliseconds since 1970 */
+export function isOverdue({ when, every }: LastCheck, now: number): boolean {
+  return Math.abs(now - Date.parse(when)) > 3_000 * (every ?? 86_400);
+}

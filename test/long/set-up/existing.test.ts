@@ -1,0 +1,98 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { acquireOpenTofu } from '../../../src/engine/index.js';
+import { NEWEST_TESTED } from '../../../src/schema/index.js';
+import { HAS_APT, withCeph } from '../../support/object-storage/ceph.js';
+import { requirePassword, type Server } from '../../support/platforms/hosts/servers.js';
+import { fileOf, losePower, SERVICE, untilLogged } from '../../support/platforms/hosts/set-up.js';
+import { Team } from '../../support/platforms/hosts/team.js';
+import { typeOn } from '../../support/platforms/hosts/terminal.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+
+const timeout = 900_000;
+const PASSWORD = 'the password of sudo';
+
+describe.runIf(HAS_RIG && HAS_APT)(
+  'a deployed cluster with a shared store, a sudo password and Ceph',
+  { timeout },
+  () => {
+    const ceph = withCeph();
+    const relay = createServer((socket) =>
+      pipeline(socket, connect(Number(new URL(ceph.url).port), '127.0.0.1'), socket, () => undefined),
+    );
+    let team: Team;
+    let operations: Server;
+    let storage: S3Client;
+    const type = (line: string, exitCode = 0) => typeOn(team.lab, line, [PASSWORD], exitCode);
+
+    beforeAll(async () => {
+      await acquireOpenTofu();
+      team = await Team.start('nspawn', [NEWEST_TESTED.openbao]);
+      // `init` tests the bucket, so this operator has a network.
+      team.lab.wrapper = ['unshare', '--user', '--map-user=65534', '--map-group=65534'];
+      operations = await team.rent('operations', 'ubuntu-26.04');
+      await once(relay.listen(0, team.rig.operator), 'listening');
+      storage = new S3Client({ endpoint: ceph.url, region: 'us-east-1', forcePathStyle: true });
+      await storage.send(new CreateBucketCommand({ Bucket: 'backups' }));
+      await team.init();
+      await team.lab.deploy();
+      await team.share();
+      for (const server of [...team.servers, operations]) await requirePassword(team.rig, server, PASSWORD);
+    }, timeout);
+    afterAll(async () => {
+      relay.close();
+      storage?.destroy();
+      await team?.stop();
+    });
+
+    test('doctor names the command, which checks the bucket and prints the lines to add', async () => {
+      expect(await type('quorate doctor prod | cat')).toMatch(
+        /warn +service +none has checked.*\n.*quorate init --ops/,
+      );
+      const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = process.env;
+      const file = fileOf(
+        team,
+        'credentials',
+        `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n`,
+      );
+      const endpoint = `http://${team.rig.operator}:${(relay.address() as AddressInfo).port}`;
+      const init = `quorate init --yes --unseal --ops ${operations.address} --backup-credentials-file ${file} --backup ${endpoint}`;
+      expect(await type(`${init}/missing`, 1)).toContain('QRT-SNAPSHOT-STORAGE');
+
+      const printed = await type(`${init}/backups/vault`);
+      const [options, copyTo] = [...printed.matchAll(/prod\.ts:\n(.*?)\n\n/gs)].map(([, lines]) => lines);
+      team.edit('Platform.hosts(SERVERS, {', `$&\n${options}`);
+      team.edit(/weekly: \d+ \}\)/, `$&${copyTo}`);
+      expect(printed).not.toContain(secret);
+    });
+
+    test('a deploy whose service cannot log in says why, and leaves no account', async () => {
+      const settings = '/etc/ssh/sshd_config.d/only.conf';
+      await team.run(team.servers[2], `echo 'AllowUsers admin' > ${settings}; systemctl reload ssh`);
+      expect(await type('quorate deploy prod --auto-approve', 1)).toMatch(
+        /QRT-SET-UP: .*Permission denied.*AllowUsers/s,
+      );
+      expect(await team.onAll(`getent passwd ${SERVICE} || true`)).toEqual(['', '', '']);
+      await team.run(team.servers[2], `rm ${settings}; systemctl reload ssh`);
+    });
+
+    test('the next one finishes the set-up', async () => {
+      expect(await type('quorate deploy prod --auto-approve')).toMatch(/the copy was restored.*the service runs/s);
+      expect(await team.onAll(`getent passwd ${SERVICE}`)).toEqual(Array(3).fill(expect.stringContaining(SERVICE)));
+      const { Contents = [] } = await storage.send(new ListObjectsV2Command({ Bucket: 'backups' }));
+      expect(Contents.map(({ Key }) => Key)).toContainEqual(expect.stringMatching(/^vault\/.*\.snap$/));
+      expect(await type('quorate deploy prod --auto-approve')).toContain('nothing to do');
+      expect(await type('quorate doctor prod | cat')).toMatch(/^ok +service .*\nwarn +webhook /m);
+    });
+
+    test('a power loss needs no operator', async () => {
+      await untilLogged(team, operations, /after a power loss.*no machine is lost/s, () =>
+        losePower(team, team.servers),
+      );
+      expect(await type('quorate status prod')).toMatch(/prod: healthy.*service: last recorded check/s);
+    });
+  },
+);
