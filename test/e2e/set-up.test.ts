@@ -195,7 +195,12 @@ describe.runIf(HAS_RIG)('three commands, with an operations host and a backup se
     team.edit('deletionProtection: true', 'deletionProtection: false');
     await team.deploy();
     const copies = (await team.run(backup, `find ${COPIES} -name '*.snap'`)).split('\n');
-    expect((await team.quorate('destroy', '--auto-approve')).exitCode).toBe(0);
+    const { exitCode, text } = await team.quorate('destroy', '--auto-approve');
+    expect(exitCode).toBe(0);
+    // Members copy their last snapshots as they leave.
+    expect(text.indexOf('destroy quorate_backup_server.backup …')).toBeGreaterThan(
+      text.lastIndexOf('destroy quorate_member'),
+    );
     for (const server of [operations, backup]) expect(await team.run(server, installed)).toBe('');
     for (const server of team.servers) expect(await footprintOf(team.rig, server)).toBe(team.footprints.get(server));
     expect((await team.run(backup, `find ${COPIES} -user root`)).split('\n')).toEqual(expect.arrayContaining(copies));

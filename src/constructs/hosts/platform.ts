@@ -106,8 +106,8 @@ export class HostsPlatform implements Platform {
       }),
       'operator',
     );
-    const members = this.#machines(scope, { ...request, clientTls }, bySlot, [image, operator]);
     const { storage, dependsOn } = declareSetUp(scope, request, this.#setUp, hosts);
+    const members = this.#machines(scope, { ...request, clientTls }, bySlot, [image, operator, ...dependsOn]);
     return {
       address: this.#entry?.address ?? addressOf(lowestHost(hosts)),
       clientTls,
@@ -116,7 +116,7 @@ export class HostsPlatform implements Platform {
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
       ...sealsOf(request),
       storage,
-      dependsOn: [members, ...dependsOn],
+      dependsOn: [members],
     };
   }
 

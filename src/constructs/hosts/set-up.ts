@@ -39,7 +39,7 @@ export function assertApart(setUp: SetUpProps, hosts: readonly CheckedHost[]): v
   }
 }
 
-/** Declares both. Returns where snapshots are copied to, and what the cluster has to wait for. */
+/** Declares both. Returns where snapshots are copied to, and what the machines need until they are destroyed. */
 export function declareSetUp(
   scope: Construct,
   request: PlacementRequest,
