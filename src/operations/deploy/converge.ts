@@ -3,6 +3,7 @@ import {
   type Convergence,
   collectSnapshots,
   converge,
+  deployedWith,
   discardSnapshots,
   type Observation,
   OpStateStore,
@@ -11,7 +12,6 @@ import {
   shareNamesCertificate,
   wrappingProblems,
   writeSpec,
-  deployedWith,
 } from '../../cluster/index.js';
 import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../custody/index.js';
 import { type Environment, tryPlanningAccess, untilVirtualIpIsHeld, withCluster } from '../../environment/index.js';

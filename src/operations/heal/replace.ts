@@ -1,9 +1,9 @@
 import { join } from 'node:path';
+import { deployedWith } from '../../cluster/index.js';
 import { providerPackage, writeImpliedMirror } from '../../distribution/index.js';
 import { type Environment, findProjectDir } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { deployedWith } from '../../cluster/index.js';
 import { deployCommand, isService, QuorateError, REPAIR_ONLY } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
@@ -24,7 +24,8 @@ export async function lastStack({ cwd }: Pick<CommandIO, 'cwd'>, environment: En
   const last = await readLastDeploy(environment);
   const hasOtherProviders = /^provider "(?!.*\/quorate")/m.test(last.files['.terraform.lock.hcl'] ?? '');
   if (isService(process.env) && hasOtherProviders && (await deployedWith(environment.store)) === 'terraform') {
-    const message = "the service has OpenTofu, which would change the addresses of the other providers in Terraform's state";
+    const message =
+      "the service has OpenTofu, which would change the addresses of the other providers in Terraform's state";
     throw new QuorateError('QRT-HEAL-MORE', message, `Replace the machine with \`${deployCommand(name)}\`.`);
   }
   await chooseTerraform(cwd, name);
