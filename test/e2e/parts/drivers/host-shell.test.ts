@@ -22,10 +22,11 @@ async function started(...settings: string[]) {
 
 describe.runIf(HAS_ROOT_SSHD)('commands on a host', () => {
   test('a script arrives as it is written, and its output has nothing of the startup files', async () => {
-    const { on } = await started('ForceCommand printf welcome; eval "$SSH_ORIGINAL_COMMAND"');
+    const { on, sshd } = await started('ForceCommand printf welcome; eval "$SSH_ORIGINAL_COMMAND"');
     const text = `it's "100%s" \\n \\047 \\\\ !! $HOME \`id\` ü\n`;
     expect(await on((shell) => shell.run('print', `cat <<'END'\n${text}END`))).toBe(text);
-    expect(await on((shell) => shell.connection())).toEqual({ client: '127.0.0.1', server: '127.0.0.1' });
+    const addresses = { client: '127.0.0.1', server: '127.0.0.1', port: sshd.port };
+    expect(await on((shell) => shell.connection())).toEqual(addresses);
   });
 
   test('a large input arrives, and an input that cannot be read is an error', async () => {
