@@ -3,7 +3,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Takeover } from '../../support/platforms/hosts/takeover.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
-const CLIENTS = 6;
+/** Only new connections reach the node that has taken the port, and whose redirects lead back to itself. */
+const CLIENTS = [true, true, false, false, false, false].map((keepAlive) => ({ keepAlive }));
 
 test.runIf(HAS_RIG)(
   'a single server is taken over and handed back, and no write of a client like the Go client is lost',
@@ -15,7 +16,7 @@ test.runIf(HAS_RIG)(
 
     for (const command of ['adopt prod --in-place --yes', 'adopt prod --leave']) {
       const working = site.succeeds(command);
-      const clients = Array.from({ length: CLIENTS }, () => site.client(site.servers[0]).writing(working));
+      const clients = CLIENTS.map((options) => site.client(site.servers[0], options).writing(working));
       const seen = await Promise.all(clients);
       expect
         .soft(

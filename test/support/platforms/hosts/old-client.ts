@@ -23,8 +23,9 @@ export class OldClient {
     private readonly address: string,
     ca: string,
     private readonly token: string,
+    keepAlive = true,
   ) {
-    this.#agent = new Agent({ ca, keepAlive: true });
+    this.#agent = new Agent({ ca, keepAlive });
   }
 
   /** `location` is where it was redirected to, if it was. */
