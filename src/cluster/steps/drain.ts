@@ -14,7 +14,7 @@ const SUSPENDED_WAIT_MS = 10_000;
 const POLL_MS = 200;
 /** Time for a load balancer to notice that a node with an address of its own is not ready. */
 const HEALTH_CHECKS_MS = 5_000;
-/** Time for a restarted engine to unseal itself and to reach the leader. */
+/** Time for a restarted engine to unseal itself and to reach the leader. On a slow cluster, the suspension may end first. */
 const RETURN_MS = 15_000;
 
 /**

@@ -3,8 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Takeover } from '../../support/platforms/hosts/takeover.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
-/** Only new connections reach the node that has taken the port, and whose redirects lead back to itself. */
-const CLIENTS = [true, true, false, false, false, false].map((keepAlive) => ({ keepAlive }));
+const CLIENTS = 2;
 
 test.runIf(HAS_RIG)(
   'a single server is taken over and handed back, and no write of a client like the Go client is lost',
@@ -16,7 +15,17 @@ test.runIf(HAS_RIG)(
 
     for (const command of ['adopt prod --in-place --yes', 'adopt prod --leave']) {
       const working = site.succeeds(command);
-      const clients = CLIENTS.map((options) => site.client(site.servers[0], options).writing(working));
+      const clients = Array.from({ length: CLIENTS }, () => site.client(site.servers[0]).writing(working));
+      const { writes, redirects } = await site.client(site.servers[0]).redirectsDuring(working);
+      process.stdout.write(`${command}: ${writes} writes, redirects: ${redirects.join(', ')}\n`);
+      expect.soft(writes, command).toBeGreaterThan(100);
+      // Only the agent's port makes a client wait, so that it cannot be redirected again.
+      expect
+        .soft(
+          redirects.filter((one) => one !== '8215: 204'),
+          command,
+        )
+        .toEqual([]);
       const seen = await Promise.all(clients);
       expect
         .soft(

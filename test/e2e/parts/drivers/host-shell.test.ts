@@ -25,7 +25,7 @@ describe.runIf(HAS_ROOT_SSHD)('commands on a host', () => {
     const { on, sshd } = await started('ForceCommand printf welcome; eval "$SSH_ORIGINAL_COMMAND"');
     const text = `it's "100%s" \\n \\047 \\\\ !! $HOME \`id\` ü\n`;
     expect(await on((shell) => shell.run('print', `cat <<'END'\n${text}END`))).toBe(text);
-    const addresses = { client: '127.0.0.1', server: '127.0.0.1', port: sshd.port };
+    const addresses = { client: '127.0.0.1', server: '127.0.0.1', port: sshd.target.port };
     expect(await on((shell) => shell.connection())).toEqual(addresses);
   });
 

@@ -18,14 +18,15 @@ interface Answer {
  */
 export class OldClient {
   readonly #agent: Agent;
+  readonly #unpooled: Agent;
 
   constructor(
     private readonly address: string,
     ca: string,
     private readonly token: string,
-    keepAlive = true,
   ) {
-    this.#agent = new Agent({ ca, keepAlive });
+    this.#agent = new Agent({ ca, keepAlive: true });
+    this.#unpooled = new Agent({ ca });
   }
 
   /** `location` is where it was redirected to, if it was. */
@@ -72,6 +73,36 @@ export class OldClient {
     };
   }
 
+  /**
+   * Writes like a busy application, which does not wait for one answer before its next request. Each write takes a new
+   * connection, and follows a redirect on an idle one from the pool. Returns the redirects, and the status of the repetition.
+   */
+  async redirectsDuring(
+    work: Promise<unknown>,
+  ): Promise<{ readonly writes: number; readonly redirects: readonly string[] }> {
+    const ended = Promise.allSettled([work]);
+    const redirects: string[] = [];
+    const write = async () => {
+      const { location, status } = await this.#request(
+        'POST',
+        `${this.address}/v1/app/busy`,
+        { value: 1 },
+        this.#unpooled,
+      );
+      if (location !== undefined)
+        redirects.push(`${new URL(location).port}: ${(await this.#request('POST', location, { value: 1 })).status}`);
+      return status;
+    };
+    const writes: Promise<number>[] = [];
+    while (!(await Promise.race([ended, delay(PAUSE_MS)]))) {
+      if (writes.length % 100 === 0) void this.send('GET', 'sys/seal-status').catch(() => undefined);
+      writes.push(write().catch(() => 599));
+    }
+    const statuses = await Promise.all(writes);
+    this.#agent.destroy();
+    return { writes: statuses.filter((status) => status === 204).length, redirects };
+  }
+
   /** Whether a sealed or removed engine answered during the work. */
   async meetsRemovedNode(work: Promise<unknown>): Promise<boolean> {
     const ended = Promise.allSettled([work]);
@@ -82,10 +113,10 @@ export class OldClient {
     return statuses.has(503) || statuses.has(530);
   }
 
-  #request(method: string, url: string, body: object | undefined): Promise<Answer> {
+  #request(method: string, url: string, body: object | undefined, agent = this.#agent): Promise<Answer> {
     const options = {
       method,
-      agent: this.#agent,
+      agent,
       headers: { 'x-vault-token': this.token },
       signal: AbortSignal.timeout(15_000),
     };

@@ -86,8 +86,8 @@ export class Takeover extends BehindJumpHost {
     writeFileSync(file, before.replace(from, to));
   }
 
-  client(server: Server, { keepAlive = true } = {}): OldClient {
-    return new OldClient(this.old.url(server), this.old.ca.pem, this.boundToken, keepAlive);
+  client(server: Server): OldClient {
+    return new OldClient(this.old.url(server), this.old.ca.pem, this.boundToken);
   }
 
   /** Expects that one client of each old server is never refused during the work, and loses no write. Shows their gaps. */
