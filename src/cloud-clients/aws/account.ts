@@ -33,6 +33,8 @@ export interface Account {
   subnets(ids: readonly string[]): Promise<readonly SubnetRoom[]>;
   /** How many networks the account has. */
   networks(): Promise<number>;
+  /** For each Elastic IP address that counts against the quota: the environment that it belongs to, if any. */
+  elasticIps(): Promise<readonly (string | undefined)[]>;
   /** State of a KMS key, by its id, ARN or alias; null when there is no such key. */
   keyState(key: string): Promise<string | null>;
   /** Dry run of a launch: null when it would succeed, otherwise the AWS error code. */

@@ -1,6 +1,7 @@
 import {
   CreateLaunchTemplateCommand,
   CreateVpcCommand,
+  DescribeAddressesCommand,
   EC2Client,
   paginateDescribeInstances,
   paginateDescribeInstanceTypeOfferings,
@@ -100,6 +101,16 @@ export class SdkAccount implements Account {
       let count = 0;
       for await (const { Vpcs = [] } of paginateDescribeVpcs({ client: this.#ec2 }, {})) count += Vpcs.length;
       return count;
+    });
+  }
+
+  async elasticIps(): Promise<readonly (string | undefined)[]> {
+    return await this.#call('list Elastic IP addresses', async () => {
+      // The call has no pages. The account's own pools, and addresses that a service manages, are outside the quota.
+      const { Addresses = [] } = await this.#ec2.send(new DescribeAddressesCommand({}));
+      return Addresses.filter(
+        ({ PublicIpv4Pool = 'amazon', ServiceManaged }) => PublicIpv4Pool === 'amazon' && !ServiceManaged,
+      ).map(({ Tags = [] }) => Tags.find(({ Key }) => Key === 'quorate:environment')?.Value);
     });
   }
 

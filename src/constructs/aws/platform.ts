@@ -205,6 +205,7 @@ export class AwsPlatform implements Platform {
         zones: [...this.zones],
         subnetIds: [...network.subnetIds],
         ownNetwork: this.props.vpc === undefined,
+        ...(this.props.vpc === undefined && this.props.outboundHttps && { elasticIps: this.zones.length }),
         // The interface endpoints and the load balancer each take one address in every subnet.
         interfaces: services.length + 1,
         sealKey,

@@ -237,7 +237,7 @@ export const TABLE: Table = {
   },
   quoratePreflight: {
     ...derived('environment', 'region', 'site', 'image', 'base_image_id', 'slots', 'subnet_ids', 'interfaces'),
-    ...derived('seal_key', 'names', 'disk', 'id', 'refused'),
+    ...derived('elastic_ips', 'seal_key', 'names', 'disk', 'id', 'refused'),
     zones,
     architecture: ARCHITECTURE,
     instance_type: { ...HARMLESS, name: 'platform.instanceType' },

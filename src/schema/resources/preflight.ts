@@ -26,6 +26,7 @@ export const quoratePreflight = resourceSchema(
     zones: required(z.array(z.string()), { description: 'Zones of the machines.' }),
     subnet_ids: required(z.array(z.string()), { description: 'One per zone.' }),
     own_network: required(z.boolean(), { description: 'Whether the network is created by the first deploy.' }),
+    elastic_ips: optional(z.number().int(), { description: 'Elastic IP addresses of its NAT gateways.' }),
     interfaces: required(z.number().int(), {
       description: 'Addresses that a first deploy takes in each subnet in addition to those of machines.',
     }),

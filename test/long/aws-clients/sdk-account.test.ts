@@ -1,4 +1,5 @@
 import {
+  AllocateAddressCommand,
   CreateSubnetCommand,
   CreateTagsCommand,
   CreateVpcCommand,
@@ -76,6 +77,15 @@ describe('an emulated AWS account', () => {
     expect(await account.subnets(subnet_ids)).toEqual(subnet_ids.map((id) => ({ id, free: 11 })));
     expect(await account.networks()).toBe(2);
     expect(await account.quota('vpc', 'L-F678F1CE')).toBe(5);
+  });
+
+  test('lists Elastic IP addresses with their environments', async () => {
+    const ec2 = new EC2Client(location());
+    const Tags = [{ Key: 'quorate:environment', Value: 'prod' }];
+    await ec2.send(new AllocateAddressCommand({ TagSpecifications: [{ ResourceType: 'elastic-ip', Tags }] }));
+    await ec2.send(new AllocateAddressCommand({}));
+    ec2.destroy();
+    expect(await (await openAccount(location())).elasticIps()).toEqual(['prod', undefined]);
   });
 
   test('counts running instances, and creates nothing in a dry run', async () => {

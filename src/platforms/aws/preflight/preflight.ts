@@ -1,7 +1,7 @@
 import { openAccount, openEc2 } from '../../../cloud-clients/aws/index.js';
 import { reasonOf } from '../../../schema/index.js';
 import type { AccountCheck, AccountFinding, CheckInput, PreflightRequest } from './finding.js';
-import { checkNetworkQuota, checkQuota } from './quota.js';
+import { checkElasticIpQuota, checkNetworkQuota, checkQuota } from './quota.js';
 import { checkBase, checkLaunches, checkOffers, checkPermissions } from './zones.js';
 
 /** Each subnet needs a free address for every new machine, because the old machines still have theirs. */
@@ -66,6 +66,7 @@ const ANSWER_MS = 15_000;
 const CHECKS: Readonly<Record<string, AccountCheck>> = {
   'the quota of machines': checkQuota,
   'the quota of networks': checkNetworkQuota,
+  'the quota of Elastic IP addresses': checkElasticIpQuota,
   'free addresses': checkAddresses,
   'offers of the zones': checkOffers,
   'the AMI to bake from': checkBase,

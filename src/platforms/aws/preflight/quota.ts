@@ -17,6 +17,7 @@ const SPECIAL: Readonly<Record<string, string>> = {
 /** All other types: A, C, D, H, I, M, R, T, Z. */
 const STANDARD = 'L-1216C47A';
 const NETWORKS = 'L-F678F1CE';
+const ELASTIC_IPS = 'L-0263D0A3';
 
 /** The quota needs room for the new machines beside the running ones, and for old and new ones in a later rollout. */
 export const checkQuota: AccountCheck = async ({ request, account, missing, isFirst }) => {
@@ -53,6 +54,18 @@ export const checkNetworkQuota: AccountCheck = async ({ request, account, isFirs
       fix: 'Ask Amazon for a higher quota of VPCs, delete one, or give the platform an existing `vpc`.',
     },
   ];
+};
+
+/** Whether the quota has room for the addresses of the NAT gateways. */
+export const checkElasticIpQuota: AccountCheck = async ({ request: { elastic_ips, environment, region }, account }) => {
+  if (!elastic_ips) return [];
+  const used = await account.elasticIps();
+  const wanted = elastic_ips - used.filter((owner) => owner === environment).length;
+  if (wanted <= 0) return [];
+  const limit = await account.quota('ec2', ELASTIC_IPS);
+  if (used.length + wanted <= limit) return [];
+  const message = `the account has ${used.length} Elastic IP addresses in ${region} and may have ${limit} (quota ${ELASTIC_IPS}); outboundHttps needs ${wanted} more`;
+  return [tooSmall('error', message, used.length + wanted, ELASTIC_IPS)];
 };
 
 function quotaOf(type: string): string {

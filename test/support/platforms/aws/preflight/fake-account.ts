@@ -18,6 +18,7 @@ export const REQUEST: PreflightRequest = {
   zones: ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'],
   subnet_ids: ['subnet-1', 'subnet-2', 'subnet-3'],
   own_network: false,
+  elastic_ips: null,
   interfaces: 4,
   tags: { owner: 'platform' },
   seal_key: 'alias/quorate-prod-seal',
@@ -28,10 +29,12 @@ export class FakeAccount {
   readonly ec2 = new FakeEc2();
   readonly asked: string[] = [];
   running: string[] = [];
-  quotas: Record<string, number> = { 'L-1216C47A': 64, 'L-F678F1CE': 5 };
+  quotas: Record<string, number> = { 'L-1216C47A': 64, 'L-F678F1CE': 5, 'L-0263D0A3': 5 };
   offered = [...REQUEST.zones];
   free: Record<string, number> = { 'subnet-1': 100, 'subnet-2': 100, 'subnet-3': 100 };
   networks = 1;
+  /** The environment of each. */
+  elasticIps: (string | undefined)[] = [];
   /** In GiB. */
   imageSize = 8;
   keyState: string | null = 'Enabled';
@@ -82,6 +85,7 @@ export class FakeAccount {
           ids.map((id) => ({ id, free: this.free[id] ?? 0 })),
         ),
       networks: async () => answer('networks', this.networks),
+      elasticIps: async () => answer('addresses', this.elasticIps),
       keyState: async () => answer('key', this.keyState),
       tryLaunch: async ({ subnetId = '', rootSize }) =>
         answer('launch', rootSize < this.imageSize ? 'InvalidBlockDeviceMapping' : (this.launches[subnetId] ?? null)),

@@ -97,6 +97,18 @@ describe('the check of the AWS account before a deploy', () => {
     expect(await observe(account)).toEqual([]);
   });
 
+  test("checks the quota of Elastic IP addresses, and does not count the environment's own twice", async () => {
+    const account = new FakeAccount();
+    const withNat = { elastic_ips: 3, environment: 'second' };
+    account.elasticIps = ['first', 'first', 'first'];
+    expect(await observe(account, withNat)).toMatchObject([
+      { severity: 'error', fix: expect.stringMatching(/L-0263D0A3 --desired-value 6$/) },
+    ]);
+    expect(await observe(account)).toEqual([]);
+    account.elasticIps = [undefined, undefined, 'second'];
+    expect(await observe(account, withNat)).toEqual([]);
+  });
+
   test('does not ask for room for a network in which machines of the environment run', async () => {
     const account = new FakeAccount().has(['a']);
     account.networks = 5;
