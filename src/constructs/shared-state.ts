@@ -12,14 +12,16 @@ import {
 } from 'cdktf';
 import { Construct } from 'constructs';
 import * as z from 'zod';
+import { BACKEND_OVERRIDE } from '../schema/index.js';
 import { pinned } from './pinned.js';
 import { originalName } from './renamed.js';
+import { serveStateToCdktf } from './state-server.js';
 
 /** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
 const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
 
 const context = z.object({ states: z.record(z.string(), z.unknown()) });
-const backendRecord = z.object({ backend: z.object({ type: z.string() }) });
+const backendRecord = z.object({ backend: z.object({ type: z.string(), config: z.looseObject({}).nullish() }) });
 
 /**
  * Replaces the local backend of a stack whose state `quorate store move` has moved. Its `http` backend has no address:
@@ -46,15 +48,20 @@ export function useSharedState(scope: Construct, stack: TerraformStack): void {
   });
   Object.defineProperty(new Construct(scope, 'shared-state'), CUSTOM_SYNTHESIS, {
     value: {
-      onSynthesize: ({ manifest, outdir }: ISynthesisSession) =>
-        forgetLocalBackend(path.join(outdir, manifest.forStack(stack).workingDirectory)),
+      onSynthesize: ({ manifest, outdir }: ISynthesisSession) => {
+        const dir = path.join(outdir, manifest.forStack(stack).workingDirectory);
+        forgetOtherBackend(dir);
+        serveStateToCdktf(name, dir);
+      },
     },
   });
 }
 
-/** Otherwise Terraform would offer to copy this checkout's old state over the shared one. */
-function forgetLocalBackend(dir: string): void {
+/** Otherwise Terraform would offer to copy this checkout's old state over the shared one, or ask a server that has ended. */
+function forgetOtherBackend(dir: string): void {
+  rmSync(path.join(dir, BACKEND_OVERRIDE), { force: true });
   const file = path.join(dir, '.terraform', 'terraform.tfstate');
   if (!existsSync(file)) return;
-  if (backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend.type === 'local') rmSync(file);
+  const { type, config } = backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend ?? {};
+  if (type === 'local' || (type === 'http' && config?.['address'])) rmSync(file);
 }

@@ -62,3 +62,6 @@ export const UNFINISHED_DEPLOY = 'it has the configuration of a deploy that did 
 export function providerMayApply({ platform, env }: Pick<NodeJS.Process, 'platform' | 'env'>): boolean {
   return platform === 'linux' && !env['TF_LOG'];
 }
+
+/** The file in a stack's directory that leads cdktf's Terraform to the shared state. It exists only while cdktf runs. */
+export const BACKEND_OVERRIDE = 'quorate_state_override.tf.json';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hexSha256, Serializer } from '../lib/index.js';
-import { hasCode, QuorateError } from '../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../schema/index.js';
 import type { SharedState } from './terraform-state.js';
 
 const LARGEST_BYTES = 16 * 1024 ** 2;
@@ -41,7 +41,8 @@ export async function serveState(state: SharedState): Promise<HttpBackend> {
       return answered;
     } catch (error) {
       failures.set(request.method, error);
-      if (hasCode(error, 'QRT-LOCKED')) return { status: 423, body: JSON.stringify({ ID: 'quorate' }) };
+      if (hasCode(error, 'QRT-LOCKED'))
+        return { status: 423, body: JSON.stringify({ ID: 'quorate', Info: reasonOf(error) }) };
       // Terraform repeats a request after a status of 500 or more. Only a write is worth the wait.
       return { status: request.method === 'POST' && !hasCode(error, 'QRT-STATE-SIZE') ? 503 : 424 };
     }

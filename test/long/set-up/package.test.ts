@@ -30,7 +30,7 @@ test.runIf(HAS_RIG)(
     expect(await state()).toBe('inactive');
     expect(await type('npx quorate deploy prod --auto-approve')).toMatch(/the service runs.*Commit cdktf\.json/s);
     await rig.run('operations', `systemctl stop ${SERVICE}`);
-    await type(`npx quorate store exec prod -- ${CDKTF}`);
+    await type(CDKTF);
     expect(await state()).toBe('active');
   },
 );
