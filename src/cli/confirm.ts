@@ -32,3 +32,10 @@ export async function ask(question: string): Promise<string | null> {
     terminal.close();
   }
 }
+
+/** Asks a question that has to be answered. @throws QuorateError `QRT-CONFIRM` */
+export async function answerTo(question: string): Promise<string> {
+  const answer = await ask(question);
+  if (answer !== null) return answer;
+  throw new QuorateError('QRT-CONFIRM', 'the question was not answered', 'Nothing was written.');
+}

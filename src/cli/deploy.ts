@@ -173,7 +173,10 @@ async function planAndApply(
       const { assertNothingToDestroy } = await import('./deploy/still-running.js');
       await assertNothingToDestroy(io, environment, plan.configurationFile);
     }
-    if (review.decision === 'nothing') return await end('nothing');
+    if (review.decision === 'nothing') {
+      const question = 'Move store and state to the operations host, and start the service?';
+      return asks && finishSetUp && !(await isAccepted(io, question)) ? EXIT.failed : await end('nothing');
+    }
     // The review blocks deletions, but a destroy is meant to delete. The provider enforces deletion protection.
     const blocked = options.destroy ? null : blockOf(review);
     const unreviewed = approved === null ? blocked : unapproved(io, approved, review, plan);
@@ -188,10 +191,7 @@ async function planAndApply(
       io.note(refusal);
       return await end('refused');
     }
-    if (asks && (await ask('\nApply these changes? Only "yes" is accepted: ')) !== 'yes') {
-      io.note('Nothing was changed.');
-      return EXIT.failed;
-    }
+    if (asks && !(await isAccepted(io, 'Apply these changes?'))) return EXIT.failed;
     await deleted.record();
     if (options.destroy) {
       const { releaseUnfinished } = await import('./deploy/unenrolled.js');
@@ -204,6 +204,12 @@ async function planAndApply(
   } finally {
     plan.dispose();
   }
+}
+
+async function isAccepted({ note }: CommandIO, question: string): Promise<boolean> {
+  if ((await ask(`\n${question} Only "yes" is accepted: `)) === 'yes') return true;
+  note('Nothing was changed.');
+  return false;
 }
 
 /** What follows the apply, if the store is not on the stack's operations host yet. */

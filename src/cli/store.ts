@@ -1,9 +1,11 @@
 import { Command, Option } from 'commander';
 import { findProjectDir, locationsOf, originalName, validName } from '../environment/index.js';
 import { type CommandIO, interruptible, processIO } from '../lib/index.js';
+import { hostKeyOf } from '../operations/store/pin-host-key.js';
 import { type Shared, shareEnvironment } from '../operations/store/share.js';
 import { readStack } from '../operations/store/stack.js';
 import { hasCode } from '../schema/index.js';
+import { isOnServer } from '../state/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import { type DestinationOptions, destinationsOf } from './store/destination.js';
@@ -44,7 +46,7 @@ function moveCommand(io: CommandIO): Command {
       forServer('--ssh <host:path>', 'an existing directory on a server that ssh logs in to: [USER@]HOST:/PATH'),
     )
     .addOption(forServer('--port <port>', "SSH port of that server (default: that of each operator's configuration)"))
-    .addOption(forServer('--host-key <key>', "its public host key (default: that in each operator's known_hosts)"))
+    .addOption(forServer('--host-key <key>', 'its public host key (default: the one that it shows to your ssh)'))
     .option(
       '--bucket <name>',
       'an existing bucket: its name on S3, gs://BUCKET, or https://ACCOUNT.blob.core.windows.net/CONTAINER (default: that of the Terraform state, if it is in S3)',
@@ -68,7 +70,9 @@ async function move(io: CommandIO, given: string, options: MoveOptions): Promise
   const progress = options.json ? () => undefined : io.note;
   const present = locationsOf(projectDir).stores[name];
   const stack = await stackOf(io, projectDir, name, options);
-  const { store, state } = destinationsOf(name, options, present, stack?.configuration);
+  const asked = destinationsOf(name, options, present, stack?.configuration);
+  const hostKey = isOnServer(asked.store) ? await hostKeyOf(asked.store, present) : null;
+  const { store, state } = hostKey ? destinationsOf(name, { ...options, hostKey }, present, undefined) : asked;
   const shared = await interruptible((signal) =>
     shareEnvironment({ projectDir, name, to: store, stateTo: state, stack, signal, progress }),
   );

@@ -1,4 +1,5 @@
 import { lookup } from 'node:dns/promises';
+import { get } from 'node:http';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connectDirectly } from '../channel/index.js';
@@ -74,8 +75,8 @@ async function servingAddress(client: PlatformClient, members: EntrySpec['member
  * Like {@link entryOf}, with the first name of the stack's own that leads to the load balancer. A name that still leads
  * elsewhere, for example to the cluster that this one is to replace, is left out.
  */
-export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promise<Entry> {
-  const found = await entryOf(environment, spec);
+export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promise<Omit<Entry, 'pinned'>> {
+  const found = (await serverWithoutLogin(spec)) ?? (await entryOf(environment, spec));
   const names = spec.names ?? [];
   // Clients have no SSH session: they use the stack's endpoint, or a name that may be all that they can reach.
   const entry = found.by === 'server' ? { ...found, host: spec.balancer_address ?? found.host } : found;
@@ -87,6 +88,26 @@ export async function namedEntryOf(environment: Reached, spec: EntrySpec): Promi
     if (leadsHere) return { host, port: entry.port, by: 'balancer' };
   }
   return entry;
+}
+
+/** A login to a server may ask for a password. It is needed only if the stack names no endpoint, and no server answers. */
+async function serverWithoutLogin(spec: EntrySpec): Promise<Entry | undefined> {
+  const { balancer_address, names, names_certificate, client_tls, members, port } = spec;
+  const servers = Object.values(members).flatMap(({ address }) => (hasPortBlock(address) ? ipOf(address) : []));
+  if (servers.length === 0) return undefined;
+  const host = balancer_address ?? names?.[0] ?? servers[(await Promise.all(servers.map(isReady))).indexOf(true)];
+  if (host === undefined) return undefined;
+  const servername = !client_tls && names_certificate !== null && (names?.[0] ?? host);
+  return { host, port: port ?? PORTS.api, by: 'server', ...(servername && { servername }) };
+}
+
+const READY_MS = 1_000;
+
+function isReady(host: string): Promise<boolean> {
+  const request = { host, port: PORTS.probe, path: '/ready', agent: false, signal: AbortSignal.timeout(READY_MS) };
+  return new Promise((resolve) => {
+    get(request, (response) => resolve(response.destroy().statusCode === 200)).on('error', () => resolve(false));
+  });
 }
 
 /** Where a name leads from here; empty when nobody here knows it. */

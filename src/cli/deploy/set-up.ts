@@ -56,9 +56,10 @@ export async function finishDeploy(io: CommandIO, service: Service, plan: StackP
   const todo: string[] = [];
   const warn = (summary: string, detail: string) => io.note(`Warning: ${summary}\n${detail}`);
   const failure = await interruptible(async (signal) => {
-    todo.push(...(await exportOnce(io, name)));
     const context = { environment: environmentOf(io.cwd, name), signal, progress: io.note, warn };
     await finishSetUp(context, service, readStack({ ...plan, name }));
+    // Last, so that the run that finishes an interrupted set-up names the files.
+    todo.push(...(await exportOnce(io, name)));
     return null;
   }).catch((error: unknown) => String(error));
   if (movedLocations(findProjectDir(io.cwd), service).store) {

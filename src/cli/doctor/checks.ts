@@ -10,7 +10,7 @@ import { PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { checkAccount } from './account.js';
 import { checkClients } from './clients.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings, warn } from './finding.js';
-import { checkHosts } from './hosts.js';
+import { checkHosts, checkOutsideHosts } from './hosts.js';
 import { checkMachines, checkSandbox } from './namespaces.js';
 import { checkRedirects } from './redirects.js';
 import { checkStore } from './store.js';
@@ -145,6 +145,7 @@ export async function examine(surroundings: Surroundings): Promise<readonly Find
   // The check of the hosts asks for what their logins need.
   const servers = async () => [
     ...(await checkHosts(surroundings)),
+    ...(await checkOutsideHosts(surroundings)),
     ...(await checkClients(surroundings)),
     ...checkRedirects(surroundings),
   ];

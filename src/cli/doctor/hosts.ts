@@ -25,6 +25,7 @@ import {
   reasonOf,
   USUAL_ARCHITECTURE,
 } from '../../schema/index.js';
+import { outsideHostsIn } from '../host-logins.js';
 import { automaticReboots } from './automatic-reboots.js';
 import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
 import { wrappingIn } from './wrapping.js';
@@ -102,6 +103,34 @@ export async function checkHosts({ configuration, project }: Surroundings): Prom
     ...automaticReboots(machines.environment, reboots),
     ...(await checkFirewalls(fit, hosts, Object.values(access).flat(), services?.port, logIn)),
   ];
+}
+
+/** Percent of a disk. */
+const NEARLY_FULL = 90;
+
+/** Whether the operations host and the backup server can be managed, and have room for the store and the copies. */
+export async function checkOutsideHosts({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
+  const declared = Object.entries(outsideHostsIn(configuration)).flatMap(([role, host]) =>
+    host ? { role, host } : [],
+  );
+  await HostShell.logInFirst(
+    declared.map(({ host }) => host),
+    project,
+  );
+  const script = `df -P /srv /srv/quorate-*/*/ /opt /var/lib 2> /dev/null | awk 'NR > 1 { print $5 + 0, $6 }' | sort -rn`;
+  const found = declared.map(({ role, host }) => {
+    const name = `${role} ${host.address}`;
+    return HostShell.on(host, { project, patient: true }, async (shell) => {
+      const [used, mount] = (await shell.run('measure its disks', script)).split(/\s/);
+      const fullest = `its fullest disk (${mount}) is ${used} % full`;
+      return [
+        Number(used) < NEARLY_FULL
+          ? ok(name, `ssh and sudo work; ${fullest}`)
+          : warn(name, fullest, 'Free or add disk space.'),
+      ];
+    }).catch(failure(name));
+  });
+  return (await Promise.all(found)).flat();
 }
 
 /** What may harm a node or its server later. */

@@ -7,7 +7,7 @@ import { holdersIn, type KeyFile, keyFilesIn } from '../../custody/pgp/index.js'
 import type { CommandIO } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { who } from '../../state/index.js';
-import { ask } from '../confirm.js';
+import { answerTo } from '../confirm.js';
 import { printError } from '../exit.js';
 import { HOLDERS } from './prod-stack.js';
 
@@ -144,10 +144,4 @@ async function askForThreshold({ note }: CommandIO, holders: number): Promise<nu
     note(`Enter a number from 2 to ${holders}.`);
   }
   return undefined;
-}
-
-async function answerTo(question: string): Promise<string> {
-  const answer = await ask(question);
-  if (answer !== null) return answer;
-  throw new QuorateError('QRT-CONFIRM', 'the share holders were not specified', 'Nothing was written.');
 }

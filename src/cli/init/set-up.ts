@@ -6,7 +6,7 @@ import { isWebUrl, readUrl } from '../../operations/routine/notify.js';
 import { isSameHost } from '../../operations/set-up/accounts.js';
 import { type BackupBucket, probeBucket } from '../../operations/set-up/probe-bucket.js';
 import { type Host, hasCode, QuorateError } from '../../schema/index.js';
-import { ask } from '../confirm.js';
+import { answerTo } from '../confirm.js';
 import { printError } from '../exit.js';
 import { parseHost } from './host-list.js';
 import { inspectServer, type Server } from './servers.js';
@@ -126,12 +126,6 @@ async function untilValid<T>({ note }: CommandIO, read: () => Promise<string>, c
     }
   }
   return undefined;
-}
-
-async function answerTo(question: string): Promise<string> {
-  const answer = await ask(question);
-  if (answer !== null) return answer;
-  throw new QuorateError('QRT-CONFIRM', 'the question was not answered', 'Nothing was written.');
 }
 
 function typedUrl(text: string): string {

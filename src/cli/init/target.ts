@@ -72,6 +72,11 @@ async function onServers(io: CommandIO, list: string, options: TargetOptions, ru
   const own = newestConfigured(servers.flatMap(({ nodes = [] }) => nodes))?.configuration.engine;
   if (own) io.note('These servers run prod already. If its project and store still exist, use those instead.');
   const { onlyOperator, files, threshold } = known ?? (await askForHolders(io));
+  const { user } = hosts.find((host) => host.user !== null) ?? {};
+  if (user)
+    io.note(
+      `Every operator will log in as ${user}. For personal accounts, leave out ${user}@, and set User in ~/.ssh/config.`,
+    );
   const isNew = !match && !own;
   if (!isNew && (options.ops ?? options.backup) !== undefined) {
     const fix = 'Nothing was written. Run the command without them, adopt the cluster, and then repeat it with them.';

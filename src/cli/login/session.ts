@@ -32,9 +32,10 @@ export async function withSession<T>(io: CommandIO, target: Target, use: (sessio
   const ca = await readFile(caFile, 'utf8');
   const clientAt = ({ address, servername }: typeof direct) =>
     new EngineClient({ address, tls: { ca, ...(servername && { servername }) } });
-  const hasTunnel = (await environment.platformClient()).dialEngine !== null;
+  // Opening the platform logs in to its servers, which may ask for a password.
+  const isReached = direct.address.startsWith('https:') && (await answers(clientAt(direct)));
   const forwarded =
-    hasTunnel && !(direct.address.startsWith('https:') && (await answers(clientAt(direct))))
+    !isReached && (await environment.platformClient()).dialEngine !== null
       ? await forwardPort(io, { environment, spec, entry: await entryOf(environment, spec) }, 0)
       : undefined;
   const client = clientAt(forwarded ?? direct);

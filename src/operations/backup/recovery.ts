@@ -5,7 +5,7 @@ import { personalKeyFile } from '../../custody/index.js';
 import { type Environment, locationsOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
-import type { StatusReport } from '../../schema/index.js';
+import { hasPortBlock, type StatusReport } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
 import { labHoldsShares } from '../keys/report.js';
 import { type CurrentShares, currentShares, readRecords } from './records.js';
@@ -50,6 +50,7 @@ export async function readRecovery(
     name,
     seal: current.entry.seal,
     local: { machines: !hasRemoteMachines, store: !stores[name], state: hasStateFile && !states[name] },
+    hasSetUpOptions: name === 'prod' && Object.values(spec.members).some(({ address }) => hasPortBlock(address)),
     isLabCustody,
     shareSets,
     hasEssentialKey: personalKeyFile(env, essential) !== undefined,

@@ -5,6 +5,8 @@ import { type BackupRecord, needsKeyService } from './records.js';
 export interface RecoveryInputs {
   readonly name: string;
   readonly seal: string;
+  /** Whether `init` can add an operations host and a place for backups to the stack. @default false */
+  readonly hasSetUpOptions?: boolean;
   /** Which parts exist only on this workstation. */
   readonly local: { readonly machines: boolean; readonly store: boolean; readonly state: boolean };
   /** Whether the private key of all shares is in the store. */
@@ -63,7 +65,7 @@ export function essentialHolders(sets: RecoveryInputs['shareSets']): readonly st
   );
 }
 
-function copyRisk({ name, copies, pulled, every }: RecoveryInputs, now: number): Risk | null {
+function copyRisk({ name, copies, pulled, every, hasSetUpOptions }: RecoveryInputs, now: number): Risk | null {
   if (copies === 'working' || copies === 'unknown') return null;
   const id = 'no-snapshot-copy';
   if (copies === 'failing')
@@ -75,7 +77,9 @@ function copyRisk({ name, copies, pulled, every }: RecoveryInputs, now: number):
   // A daily job may be a little late, and its snapshot up to one period old.
   if (pulled && now - Date.parse(pulled.when) < 26 * HOUR_MS + (every ?? 0) * 1000) return null;
   const automatic = {
-    none: `Add \`copyTo\` to the stack's snapshots and deploy (${GUIDES}/restore.md#copy-snapshots-off-the-machines).`,
+    none: hasSetUpOptions
+      ? 'Run `npx quorate init --backup USER@HOST`.'
+      : `Add \`copyTo\` to the stack's snapshots and deploy (${GUIDES}/restore.md#copy-snapshots-off-the-machines).`,
     inside: '`copyTo` specifies a server of the cluster: change it to another one and deploy.',
     pending: 'Wait until the leader has copied its first snapshot.',
   }[copies];
@@ -87,8 +91,10 @@ function copyRisk({ name, copies, pulled, every }: RecoveryInputs, now: number):
   };
 }
 
-function storeRisk({ name, local }: RecoveryInputs): Risk | null {
-  const fix = `Move it to a server outside the cluster, or to buckets (${GUIDES}/team.md):\n\`npx quorate store move ${name} --ssh HOST:/PATH\``;
+function storeRisk({ name, local, hasSetUpOptions }: RecoveryInputs): Risk | null {
+  const fix = hasSetUpOptions
+    ? 'Run `npx quorate init --ops USER@HOST`.'
+    : `Move it to a server outside the cluster, or to buckets (${GUIDES}/team.md):\n\`npx quorate store move ${name} --ssh HOST:/PATH\``;
   if (local.store) return { id: 'local-store', message: 'store only on this workstation', fix };
   if (!local.state) return null;
   return {

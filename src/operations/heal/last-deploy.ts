@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import type { Environment } from '../../environment/index.js';
-import { QuorateError, REPAIR_ONLY } from '../../schema/index.js';
+import { BACKEND_OVERRIDE, QuorateError, REPAIR_ONLY } from '../../schema/index.js';
+import { SET_UP_RESOURCES } from './only-replaces.js';
 
 const DOCUMENT = 'last-deploy';
 const LOCK_FILE = '.terraform.lock.hcl';
@@ -36,7 +37,9 @@ export interface LastDeploy {
  * @returns false for a configuration that is too large to keep; an earlier one is deleted then
  */
 export async function keepLastDeploy({ working }: Environment, dir: string): Promise<boolean> {
-  const names = readdirSync(dir).filter((name) => name === LOCK_FILE || /\.tf(\.json)?$/.test(name));
+  const names = readdirSync(dir)
+    .filter((name) => name !== BACKEND_OVERRIDE)
+    .filter((name) => name === LOCK_FILE || /\.tf(\.json)?$/.test(name));
   const texts = Object.fromEntries(names.map((name) => [name, readFileSync(join(dir, name), 'utf8')]));
   const packed = gzipSync(JSON.stringify(texts)).toString('base64');
   if (packed.length > MOST_BYTES) {
@@ -72,5 +75,14 @@ export async function wasDeployedAfter({ working }: Environment, when: string | 
 /** Writes the configuration into a directory for Terraform to run in. */
 export function layOut({ files: texts }: LastDeploy, dir: string): void {
   if (!existsSync(dir)) mkdirSync(dir, { recursive: true, mode: 0o700 });
-  for (const [name, text] of Object.entries(texts)) writeFileSync(join(dir, name), text, { mode: 0o600 });
+  for (const [name, text] of Object.entries(texts))
+    writeFileSync(join(dir, name), name === 'cdk.tf.json' ? ignoringSetUp(text) : text, { mode: 0o600 });
+}
+
+/** A repair does not change the set-up, so it must not record an edit of it that a failed deploy has left undone. */
+function ignoringSetUp(text: string): string {
+  const configuration = JSON.parse(text) as { resource?: Record<string, Record<string, { lifecycle?: object }>> };
+  const resources = SET_UP_RESOURCES.flatMap((type) => Object.values(configuration.resource?.[type] ?? {}));
+  for (const resource of resources) resource.lifecycle = { ignore_changes: 'all' };
+  return resources.length === 0 ? text : JSON.stringify(configuration);
 }

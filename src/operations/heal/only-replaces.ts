@@ -27,7 +27,7 @@ const PER_MACHINE = [...CREATED_ROLES]
   .map(([type]) => type);
 
 /** Resources whose update does nothing in a repair. */
-const SET_UP = ['quorate_service', 'quorate_backup_server'];
+export const SET_UP_RESOURCES = ['quorate_service', 'quorate_backup_server'];
 
 /** Attributes of the cluster that change when a machine is replaced. */
 const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
@@ -48,7 +48,7 @@ export function otherChanges(json: unknown, slots: readonly string[]): readonly 
     .parse(json)
     .resource_changes.filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
     .flatMap(({ address, type, index, deposed, change }) => {
-      if (SET_UP.includes(type) && change.actions.join() === 'update') return [];
+      if (SET_UP_RESOURCES.includes(type) && change.actions.join() === 'update') return [];
       const slot = PER_MACHINE.includes(type)
         ? String(index ?? (change.after ?? change.before)?.['slot'])
         : servers.get(address);

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { type ClusterSpec, list, type Observation } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { MOST_LOG_LINES, QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import { bringKeyBack } from '../keys/peer-seal.js';
 
@@ -14,8 +14,8 @@ const record = z.object({ schema: z.literal(1), nodes: z.array(z.string()) });
 const OTHER_IDENTITY = ['QRT-HOST-KEY', 'QRT-HOST-UNKNOWN', 'QRT-HOST-MISPLACED'];
 
 /**
- * The members that a person has sealed, and that were not seen unsealed since. The store remembers them, because a reboot
- * leaves no trace of that.
+ * The members that a person has sealed, and that were not seen unsealed since. The store remembers them, because an
+ * engine logs that only at the level `info`.
  *
  * @param sealed those that run sealed now
  */
@@ -45,7 +45,17 @@ export async function unsealObstacle(environment: Environment, { nodes }: Observ
     const refusal = client.refusal?.(id);
     if (refusal && OTHER_IDENTITY.includes(refusal.code)) return refusal.message;
   }
+  for (const { id } of nodes.filter(({ report }) => report)) {
+    const logs = await (await environment.agent(id)).logs({ lines: MOST_LOG_LINES });
+    if (wasSealedWhileRunning(logs?.engine?.lines ?? [])) return `a person had sealed ${id}, according to its log`;
+  }
   return null;
+}
+
+/** Whether an engine was sealed after it was last unsealed, and not because it was told to stop. */
+export function wasSealedWhileRunning(log: readonly string[]): boolean {
+  const since = log.slice(log.findLastIndex((line) => line.includes('vault is unsealed')) + 1);
+  return since.find((line) => /shutdown triggered|marked as sealed/.test(line))?.includes('marked as sealed') ?? false;
 }
 
 /** Gives the members the key from the store. Returns those that are unsealed. @throws QuorateError `QRT-SEAL-KEY-LOST` */

@@ -11,7 +11,7 @@ import {
   summaryLine,
 } from '../../rollout-report/index.js';
 import { QuorateError, reasonOf, type Step } from '../../schema/index.js';
-import { decodeJson, encodeJson, readLatestOperation } from '../../state/index.js';
+import { DiskStore, decodeJson, encodeJson, readLatestOperation } from '../../state/index.js';
 import type { Operation } from '../job/operate.js';
 import { type MembershipChange, MembershipWatch, membershipChange } from './membership-watch.js';
 import { WriteMeasurement } from './write-measurement.js';
@@ -116,12 +116,16 @@ class Measurement {
     await environment.store.put(`${key}.json`, encodeJson(report));
     await environment.store.put(`${key}.html`, Buffer.from(renderReport(report)));
     if (failure === null) progress(summaryLine(report));
-    progress(reportLine(environment, key));
+    progress(await reportLine(environment, key));
   }
 }
 
-function reportLine({ store }: Environment, key: string): string {
-  return `report: ${key}.html in ${store.location}`;
+/** A browser cannot open a shared store, so this workstation gets a copy of the page. */
+async function reportLine({ store, paths }: Environment, key: string): Promise<string> {
+  const page = store instanceof DiskStore ? undefined : await store.get(`${key}.html`);
+  const local = page ? new DiskStore(paths.home) : store;
+  if (page) await local.put(`${key}.html`, page.body);
+  return `report: ${key}.html in ${local.location}`;
 }
 
 /** What the latest operation cost clients, and where its report is; empty when it was not measured. */
@@ -130,7 +134,9 @@ export async function latestMeasurement(environment: Environment): Promise<reado
   if (first === undefined) return [];
   const key = `reports/${first.entry.operation}`;
   const stored = await environment.store.get(`${key}.json`);
-  return stored ? [summaryLine(decodeJson(rolloutReportSchema, stored.body, key)), reportLine(environment, key)] : [];
+  return stored
+    ? [summaryLine(decodeJson(rolloutReportSchema, stored.body, key)), await reportLine(environment, key)]
+    : [];
 }
 
 /**

@@ -1,10 +1,9 @@
 // What the operations host gets from the workstation: Node.js, this Quorate, OpenTofu and the cluster's image.
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { providerPackage } from '../../distribution/index.js';
 import { acquireOpenTofu } from '../../engine/index.js';
 import { assertBuiltFor, assetsDir, imageDir, inspectImage, runtimeFor } from '../../image/index.js';
-import { hexSha256 } from '../../lib/index.js';
+import { hexSha256, sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError } from '../../schema/index.js';
 import type { SetUpContext } from './accounts.js';
 import { localFile, localFiles, type RemoteFile } from './directory.js';
@@ -28,9 +27,8 @@ export async function programFiles(context: SetUpContext, architecture: Architec
 /** The provider is only a part of the package, so it takes the rest from the project. */
 async function packageFiles({ environment: { paths } }: SetUpContext): Promise<RemoteFile[]> {
   const root = packageIn(dirname(paths.root));
-  const bundleIn = (assets: string) =>
-    providerPackage(assets).files.find(({ name }) => name === 'provider.cjs')?.sha256;
-  if (root === undefined || bundleIn(join(root, 'dist/assets')) !== bundleIn(assetsDir())) {
+  const bundleIn = (assets: string) => sha256Of(join(assets, 'provider.cjs'));
+  if (root === undefined || (await bundleIn(join(root, 'dist/assets'))) !== (await bundleIn(assetsDir()))) {
     throw new QuorateError(
       'QRT-SET-UP',
       'the operations host needs the Quorate that is deploying, and node_modules of the project does not have it',

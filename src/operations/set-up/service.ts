@@ -52,6 +52,16 @@ mkdir -p ${programs}; rm -f ${programs}/installed`;
   });
 }
 
+/** Gives the servers the key of this service again, after another host has failed to replace it. A failure is a warning. */
+export async function readmitService(context: SetUpContext, service: Service): Promise<void> {
+  await withAccess(context, service, grantAccess).catch((error: unknown) =>
+    context.warn(
+      `QRT-SET-UP: the service on ${service.host.address} may be locked out until a deploy succeeds`,
+      reasonOf(error),
+    ),
+  );
+}
+
 async function sendPrograms({ context, service, shell }: Access): Promise<void> {
   const { user, home, programs, unit } = layoutOf(service.environment);
   const { address } = service.host;
@@ -121,6 +131,8 @@ async function start({ context: { progress, warn }, service, shell }: Access): P
     await work();
     await shell.run(`write ${file}`, writeFile(file, sum));
   };
+  // It was stopped for new programs, and is needed most when the check fails.
+  await shell.run('resume the service', `if systemctl --quiet is-enabled ${unit}; then systemctl start ${unit}; fi`);
   progress(`checking the cluster from ${host.address}, as ${user}`);
   await runAsService(shell, environment, `heal ${environment} --check`);
   if (webhook_id !== null) {

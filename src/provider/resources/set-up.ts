@@ -1,4 +1,4 @@
-// The backup server and the service. Neither keeps a deploy or a repair of the cluster from running.
+// The backup server and the service. Only a new backup account can keep a deploy from reaching the cluster.
 import { existsSync } from 'node:fs';
 import { imageDir } from '../../image/index.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
@@ -9,7 +9,13 @@ import {
   installBackupAccount,
   removeBackupAccount,
 } from '../../operations/set-up/backup-server.js';
-import { hasService, installService, removeService, urlFiles } from '../../operations/set-up/service.js';
+import {
+  hasService,
+  installService,
+  readmitService,
+  removeService,
+  urlFiles,
+} from '../../operations/set-up/service.js';
 import { movedLocations, type Service } from '../../operations/set-up/service-layout.js';
 import { DEPLOYING } from '../../platforms/index.js';
 import { accountName, deployCommand, isService, REPAIR_ONLY, reasonOf } from '../../schema/index.js';
@@ -54,6 +60,9 @@ export const backupServer = defineResource(quorateBackupServer).handledBy({
 async function convergeBackup(call: Call, config: BackupServer, prior: BackupServer | null) {
   await call.provider.usable(config.environment);
   await installBackupAccount(contextOf(call, config), config).catch(async (error: unknown) => {
+    // The next refresh finds it again.
+    if (prior && isSameHost(prior.host, config.host) && prior.credentials_id === config.credentials_id)
+      return call.warn(`QRT-SET-UP: the backup account on ${config.host.address} was not restored`, reasonOf(error));
     await removeBackup(call, config, prior);
     throw error;
   });
@@ -95,6 +104,7 @@ async function convergeService(call: Call, config: Service & { readonly bake: st
   if (!existsSync(imageDir(context.environment.paths.images, config.image))) await bakeOnDemand(call, config.bake);
   await installService(context, config).catch(async (error: unknown) => {
     await removeService(context, config, prior);
+    if (prior && !isSameHost(prior.host, config.host)) await readmitService(context, prior);
     throw error;
   });
   if (prior) await removeService(context, prior, config);
