@@ -4,6 +4,7 @@ import { InitStack } from '../support/mistakes/init-stack.js';
 import { Team } from '../support/platforms/hosts/team.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
 import { HAS_RIG } from '../support/stock/rig.js';
+import { listenForWebhook } from '../support/webhook.js';
 import { destroy, firstDeploy } from './servers/deploy.js';
 import { isolation } from './servers/isolation.js';
 import { lostServer } from './servers/losses.js';
@@ -11,27 +12,32 @@ import { pullRequests } from './servers/pull-requests.js';
 import { reboots } from './servers/reboots.js';
 import { recovery } from './servers/recovery.js';
 import { NEW, OLD, type Scenario } from './servers/scenario.js';
-import { sharing } from './servers/sharing.js';
+import { setUp } from './servers/set-up.js';
 import { snapshots } from './servers/snapshots.js';
 import { upgrade } from './servers/upgrade.js';
 
 const timeout = SERVERS === 'qemu' ? 3_600_000 : 1_200_000;
 const isPossible = HAS_RIG && (SERVERS !== 'qemu' || HAS_QEMU);
 
-describe.runIf(isPossible)('the stack of init --hosts on three servers behind a jump host', { timeout }, () => {
+describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a jump host', { timeout }, () => {
   const scenario = { timeout } as Scenario;
 
   beforeAll(async () => {
     scenario.team = await Team.start(SERVERS, [OLD, NEW]);
+    scenario.backup = await scenario.team.rent('backup');
+    scenario.webhook = await listenForWebhook(scenario.team.rig.operator);
   }, timeout);
-  afterAll(() => scenario.team?.stop());
+  afterAll(async () => {
+    scenario.webhook?.close();
+    await scenario.team?.stop();
+  });
 
   // Each part leaves the cluster healthy, and the stack committed, for the next.
   firstDeploy(scenario);
+  setUp(scenario);
   snapshots(scenario);
   isolation(scenario);
   if (SERVERS !== 'qemu') test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
-  sharing(scenario);
   recovery(scenario);
   pullRequests(scenario);
   upgrade(scenario);

@@ -5,6 +5,7 @@ import { MOUNT } from '../../support/labs/lab-access.js';
 import { losingNothing, retained, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn, quorateIn } from '../../support/platforms/hosts/jump-host.js';
 import type { Server } from '../../support/platforms/hosts/servers.js';
+import { SERVICE } from '../../support/platforms/hosts/set-up.js';
 import { journalOf, type Scenario } from './scenario.js';
 
 /** The server that took the first snapshots is lost, and the oldest one is needed. */
@@ -29,6 +30,8 @@ export function lostServer(scenario: Scenario): void {
       await team.replace(formerLeader, spare);
       const text = await team.deploy();
       expect(text).toContain(`its data is still on ${formerLeader.address}`);
+      expect(text).toContain(`the account ${SERVICE} may still be on ${formerLeader.address}`);
+      expect(await team.run(team.jump, `runuser -u ${SERVICE} -- ssh -n ${spare.address} hostname`)).toBe('spare');
       expect(text).toMatch(/^ +rotate the key\b.*^ +restart\b/ms);
     };
     await losingNothing(team, () => team.counting(others[0] as Server, replace));

@@ -16,7 +16,7 @@ export function pullRequests(scenario: Scenario): void {
     expect([review.decision, hasFailed], report).toEqual([decision, decision === 'blocked']);
     for (const lines of [report.split('\n'), visibleLines(comment)]) {
       const text = lines.join('\n').replaceAll('\\', '');
-      expect(lines.length, text).toBeLessThanOrEqual(30);
+      expect.soft(lines.length, text).toBeLessThanOrEqual(30);
       expect(text).toContain(title);
       expect(text).toMatch(/^Assumes that .* is deployed and healthy\.$/m);
     }
@@ -27,17 +27,17 @@ export function pullRequests(scenario: Scenario): void {
     reviewed('approval', 'administrator bob added', 'stacks/administrators/prod.txt', 'alice', 'alice\nbob'));
 
   test('one that removes the backup needs approval', () =>
-    reviewed('approval', 'no more scheduled snapshots are taken', STACK, /^ *snapshots: .*$/m, ''));
+    reviewed('approval', 'snapshots', STACK, /^ *backupServer: \{.*?\},$/ms, ''));
 
   test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
 
   test('a patch upgrade needs approval only because no server may fail meanwhile', async () => {
     const title = `prod: openbao ${OLD} → ${NEW}, blue/green`;
     const { review, report, file } = await reviewed('approval', title, STACK, `'${OLD}'`, `'${NEW}'`);
+    scenario.approvedUpgrade = file;
     expect(review.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
       { code: 'QRV-QUORUM-TOLERANCE' },
     ]);
     expect(report).toMatch(/writes pause for about 1 s$/m);
-    scenario.approvedUpgrade = file;
   });
 }

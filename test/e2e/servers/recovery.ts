@@ -10,7 +10,7 @@ export function recovery(scenario: Scenario): void {
       const { recovery } = JSON.parse(await team.succeeds(colleague, 'status', '--json'));
       return recovery.risks.map(({ id }: { id: string }) => id).sort();
     };
-    expect(await risks()).toEqual(['backup-not-verified', 'no-snapshot-copy', 'shares-not-exported', 'single-holder']);
+    expect(await risks()).toEqual(['backup-not-verified', 'single-holder']);
 
     await team.verifyBackup();
     expect(await risks()).toEqual(['single-holder']);

@@ -1,5 +1,6 @@
 import type { Server } from '../../support/platforms/hosts/servers.js';
 import type { Team } from '../../support/platforms/hosts/team.js';
+import type { listenForWebhook } from '../../support/webhook.js';
 
 /** The releases of OpenBao before and after the scenario's patch upgrade. */
 export const [OLD, NEW] = ['2.7.1', '2.7.2'];
@@ -9,6 +10,10 @@ export interface Scenario {
   /** Of one test, in milliseconds. */
   readonly timeout: number;
   team: Team;
+  backup: Server;
+  webhook: Awaited<ReturnType<typeof listenForWebhook>>;
+  /** The output of the first deploy. */
+  printed: string;
   /** The server whose node was the leader before the upgrade, and at first the only one with the oldest snapshot. */
   formerLeader: Server;
   /** Id of that snapshot. */

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { rolloutReportSchema } from '../../../src/rollout-report/index.js';
@@ -5,16 +7,17 @@ import { InitStack } from '../../support/mistakes/init-stack.js';
 import { losingNothing, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn } from '../../support/platforms/hosts/jump-host.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
+import { SHARED } from '../../support/platforms/hosts/set-up.js';
 import { describeOutcome, type Outcome, withStrictClients } from '../../support/platforms/hosts/strict-clients.js';
-import { TEAM_DIRECTORY, type Team } from '../../support/platforms/hosts/team.js';
+import type { Team } from '../../support/platforms/hosts/team.js';
 import { deployResult, journalOf, NEW, OLD, type Scenario } from './scenario.js';
 
 const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-*-engine.service' | grep . | sort";
 /** The files of all nodes, without those that a running node writes by itself. */
 const FILES = `cd /var/lib/quorate-services
 find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f ! -name '*disk-check*' -printf '%p %s %T@\\n' | sort`;
-const RECORDS = `cd ${TEAM_DIRECTORY}
-find state/terraform.tfstate store/cluster store/custody store/machines -type f -exec sha256sum {} + | sort -k 2`;
+const RECORDS = `cd ${SHARED}
+find state/terraform.tfstate store/cluster store/custody store/machines -type f ! -name '*last-check*' -exec sha256sum {} + | sort -k 2`;
 
 /** Between two requests of a client. */
 const PAUSE_MS = 200;
@@ -63,7 +66,7 @@ export function upgrade(scenario: Scenario): void {
     expect(team.version).toBe(NEW);
     const { stdout: review } = await team.colleague.quorate(['diff', 'prod']);
     expect(review).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause for about 1 s$/ms);
-    expect(/^Review of .*?^fingerprint /ms.exec(review)?.[0].split('\n').length, review).toBeLessThanOrEqual(30);
+    expect.soft(/^Review of .*?^fingerprint /ms.exec(review)?.[0].split('\n').length, review).toBeLessThanOrEqual(30);
 
     const collide = async () => {
       await expect
@@ -92,6 +95,8 @@ export function upgrade(scenario: Scenario): void {
     // Only what has changed is sent.
     expect(text).toContain('engine/bao');
     expect(text).not.toContain('bin/node');
+    const [, page = '', dir = ''] = /report: (\S+) in (\S+)/.exec(text) ?? [];
+    expect(readFileSync(resolve(team.colleague.dir, dir, page), 'utf8')).toContain('<html');
     expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
   });
 
@@ -107,7 +112,7 @@ export function upgrade(scenario: Scenario): void {
 
   test('it changed the leader once, and restarted no engine that served', async () => {
     const { team } = scenario;
-    const stored = await team.run(team.jump, `cat "$(ls -t ${TEAM_DIRECTORY}/store/reports/*.json | head -n 1)"`);
+    const stored = await team.run(team.jump, `cat "$(ls -t ${SHARED}/store/reports/*.json | head -n 1)"`);
     const { leaders, before, after, no_tolerance_ms } = rolloutReportSchema.parse(JSON.parse(stored));
     expect(leaders.map((id) => (before.nodes.includes(id) ? 'o' : 'n')).join('')).toMatch(/^o+n+$/);
     // Starved engines elect by themselves, and log that.

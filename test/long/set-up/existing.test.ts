@@ -1,5 +1,7 @@
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
+import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -37,15 +39,38 @@ describe.runIf(HAS_RIG && HAS_APT)(
       await once(relay.listen(0, team.rig.operator), 'listening');
       storage = new S3Client({ endpoint: ceph.url, region: 'us-east-1', forcePathStyle: true });
       await storage.send(new CreateBucketCommand({ Bucket: 'backups' }));
-      await team.init();
-      await team.lab.deploy();
-      await team.share();
-      for (const server of [...team.servers, operations]) await requirePassword(team.rig, server, PASSWORD);
     }, timeout);
     afterAll(async () => {
       relay.close();
       storage?.destroy();
       await team?.stop();
+    });
+
+    test('without the options, the first deploy and the status name the risks', async () => {
+      await team.init();
+      expect(await team.deploy()).toMatch(/only on this workstation.*quorate store move/s);
+      expect(await team.succeeds(team.lab, 'status')).toMatch(
+        /^recovery risks: no snapshot copy outside the cluster, store only on this workstation/m,
+      );
+    });
+
+    test('`store move` shares store and state, but only on a server outside the cluster', async () => {
+      const [, two] = team.servers;
+      const onMember = await team.quorate('store move', '--ssh', `${two.address}:/home/admin`);
+      expect(onMember.text).toMatch(/QRT-STORE-EXPOSED: .* runs its node/);
+      expect(await team.run(two, 'ls /home/admin')).toBe('');
+
+      expect(await team.share()).toContain('has only one share holder');
+      const onJump = (script: string) => team.run(team.jump, `cd ${team.directory} && ${script}`);
+      expect(await onJump("grep -rl 'PRIVATE KEY' . | cut -d/ -f2 | sort -u")).toBe('store');
+      expect(await onJump('find . -perm /g=rwx')).toContain('./store/');
+      expect(await onJump('find . -perm /o=rwx')).toBe('');
+      expect(readFileSync(join(team.lab.dir, 'cdktf.json'), 'utf8')).toContain(team.jump.hostKey.split(' ')[1]);
+    });
+
+    test('`env` and `exec` need no sudo password', async () => {
+      for (const server of [...team.servers, operations]) await requirePassword(team.rig, server, PASSWORD);
+      expect(await typeOn(team.lab, 'quorate env prod && quorate exec prod -- true', [], 0)).toContain('VAULT_ADDR');
     });
 
     test('doctor names the command, which checks the bucket and prints the lines to add', async () => {

@@ -80,7 +80,6 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
   'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
   reviews: [['e2e/parts/review/offline-edits']],
-  'set-up': [['e2e/set-up']],
   trial: [['e2e/parts/sandbox/trial-unit']],
   vault: [['e2e/day-two', 'nspawn'], ['e2e/secrets'], ['integration/lab', 'nspawn'], ['integration/upgrade', 'nspawn']],
   vault2: [

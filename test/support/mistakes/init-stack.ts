@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { Outcome } from '../labs/lab.js';
 import type { LabAccess } from '../labs/lab-access.js';
 import { losingNothing } from '../platforms/hosts/inventory.js';
-import { TEAM_DIRECTORY, type Team } from '../platforms/hosts/team.js';
+import type { Team } from '../platforms/hosts/team.js';
 import { Deployment, type Placement } from './deployment.js';
 import { type Mistake, mistakesOn, OLD, playSequence } from './sequences.js';
 
@@ -93,12 +93,12 @@ export class InitStack extends Deployment {
 
   override backUp(part: 'store' | 'state', backup: string): Promise<void> {
     if (!this.team.isShared) return super.backUp(part, backup);
-    return this.#mirror(`${TEAM_DIRECTORY}/${part}`, `/var/backups/${backup}/${part}`);
+    return this.#mirror(`${this.team.directory}/${part}`, `/var/backups/${backup}/${part}`);
   }
 
   override putBack(part: 'store' | 'state', backup: string): Promise<void> {
     if (!this.team.isShared) return super.putBack(part, backup);
-    return this.#mirror(`/var/backups/${backup}/${part}`, `${TEAM_DIRECTORY}/${part}`);
+    return this.#mirror(`/var/backups/${backup}/${part}`, `${this.team.directory}/${part}`);
   }
 
   /** Only `store exec` serves a shared state. */

@@ -1,11 +1,29 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { acquireOpenTofu } from '../../../../src/engine/index.js';
 import type { Server } from './servers.js';
 import type { Team } from './team.js';
 
 export const SERVICE = 'quorate-service-prod';
 export const COPIES = '/srv/quorate-backup/prod/snapshots';
+/** Has `store` and `state`. */
+export const SHARED = '/srv/quorate-store/prod';
+
+/** The first of the three commands, with the jump host as the operations host. */
+export async function initWithSetUp(
+  team: Team,
+  backup: Server,
+  webhook: string,
+  more: readonly string[] = [],
+): Promise<void> {
+  // The operators cannot download it.
+  await acquireOpenTofu();
+  const url = fileOf(team, 'url', `${webhook}\r\n`);
+  const options = ['--ops', 'jump', '--backup', backup.address, '--webhook-file', url, '--heartbeat-file', url];
+  await team.init(undefined, [...options, '--unseal', ...more]);
+  [team.isShared, team.directory] = [true, SHARED];
+}
 
 /** Writes a file outside the project, and returns its path. */
 export function fileOf({ lab }: Team, name: string, text: string): string {

@@ -54,6 +54,8 @@ export class Team extends BehindJumpHost {
   /** The versions of OpenBao that the team goes through, oldest first. */
   releases: readonly string[] = [];
   isShared = false;
+  /** Where the jump host has store and state, once they are shared. */
+  directory = TEAM_DIRECTORY;
   #colleague: { readonly lab: Lab; readonly mac: SimulatedMac; readonly publicKey: string } | undefined;
   #token = '';
 
@@ -157,7 +159,15 @@ export class Team extends BehindJumpHost {
     this.commit('Add alice');
     // With its own copy of the CA, the client works wherever the store goes.
     const client = this.clone();
-    cpSync(this.lab.store, client.store, { recursive: true });
+    if (this.isShared) {
+      const input = Buffer.from(await this.run(this.jump, `tar -cz -C ${this.directory}/store . | base64`), 'base64');
+      execFileSync(
+        'sh',
+        ['-ec', 'umask 077; mkdir -p "$0"; tar -xz --no-same-owner --no-same-permissions -C "$0"', client.store],
+        { input },
+      );
+      writeFileSync(join(client.dir, 'cdktf.json'), '{}');
+    } else cpSync(this.lab.store, client.store, { recursive: true });
     this.access = new TokenAccess(client, this.#token);
     await this.access.prepareMount(this.servers[0].address);
     await (await this.admin()).kv2(MOUNT).put('kept', { value: 'from the beginning' });
@@ -224,14 +234,22 @@ export class Team extends BehindJumpHost {
     return text;
   }
 
-  /** Adds a second operator on the simulated Mac, with a clone, their own SSH key, and their own account on the jump host. */
-  async hire(): Promise<void> {
+  /**
+   * Adds a second operator on the simulated Mac, with a clone, their own SSH key, and their own account on the jump host.
+   *
+   * @param backup with a backup server, they also manage it and the jump host
+   */
+  async hire(backup?: Server): Promise<void> {
     const [lab, mac] = [this.clone(), await SimulatedMac.start()];
     const { privateKey, publicKey } = await newSshKeyPair('colleague');
     this.#colleague = { lab, mac, publicKey };
     lab.wrapper = mac.wrapper;
     await this.run(this.jump, authorize('colleague', publicKey));
     await this.onAll(authorize('admin', publicKey));
+    if (backup) {
+      await this.run(backup, authorize('admin', publicKey));
+      await this.run(this.jump, "echo 'colleague ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/colleague");
+    }
     writeFileSync(sshFile(lab, 'id_ed25519'), privateKey, { mode: 0o600 });
     const config = readFileSync(sshFile(lab, 'config'), 'utf8').replace(
       /^ *(IdentityFile|UserKnownHostsFile) .*\n/gm,
