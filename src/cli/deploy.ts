@@ -45,6 +45,8 @@ interface Options extends VariableOptions {
   readonly allowOlder?: boolean;
   /** Whether another command runs it, which shows its own plan and result. */
   readonly isStep?: boolean;
+  /** Whether this plan follows the import of objects that the state had lost. */
+  readonly hasImported?: boolean;
 }
 
 const HELP = `
@@ -97,9 +99,13 @@ function localOption(): Option {
   return new Option('--local', "the stack's local copy ENV-rehearsal, in containers on this host");
 }
 
-/** Deploys without asking, for a command whose plan was approved. Only a failure is reported. Returns whether it succeeded. */
-export async function deployAsStep(io: CommandIO, name: string): Promise<boolean> {
-  const options = { autoApprove: true, json: false, details: false, isStep: true };
+/**
+ * Deploys without asking, for a command whose plan was approved. Returns whether it succeeded.
+ *
+ * @param isLast whether it also finishes the set-up and reports its result. @default only a failure is reported
+ */
+export async function deployAsStep(io: CommandIO, name: string, { isLast = false } = {}): Promise<boolean> {
+  const options = { autoApprove: true, json: false, details: false, isStep: !isLast };
   return (await deploy({ ...io, print: io.note }, name, options)) === EXIT.done;
 }
 
@@ -168,6 +174,16 @@ async function planAndApply(
   try {
     // Terraform cannot apply a plan that has errors. They have been shown already.
     if (plan.complaint !== null) return await end('failed');
+    const lost = options.destroy || options.hasImported ? null : await lostObjects(io, plan);
+    if (lost) {
+      io.note(lost.text);
+      if (approved)
+        io.note('QRT-REVIEW-NOT-APPROVED: nobody has approved that import. Deploy once without --approved.');
+      if (approved) return await end('refused');
+      if (asks && !(await isAccepted(io, 'Import them, and plan again?'))) return EXIT.failed;
+      await lost.import();
+      return await planAndApply(io, name, { ...options, hasImported: true }, releaseLock);
+    }
     if (!options.isStep) finishSetUp = await unfinishedSetUp(io, plan);
     if (review.decision === 'nothing' && options.destroy) {
       const { assertNothingToDestroy } = await import('./deploy/still-running.js');
@@ -210,6 +226,11 @@ async function isAccepted({ note }: CommandIO, question: string): Promise<boolea
   if ((await ask(`\n${question} Only "yes" is accepted: `)) === 'yes') return true;
   note('Nothing was changed.');
   return false;
+}
+
+async function lostObjects(io: CommandIO, plan: StackPlan) {
+  if (!readFileSync(plan.configurationFile, 'utf8').includes('"quorate_environment"')) return null;
+  return await (await import('./configuration/lost-objects.js')).findLostObjects(io, plan);
 }
 
 /** What follows the apply, if the store is not on the stack's operations host yet. */

@@ -9,18 +9,20 @@ import { environmentCommand, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
 import { decryptCommand } from './keys/decrypt.js';
+import { offboardCommand } from './keys/offboard.js';
 import { rotateCommand } from './keys/rotate.js';
 import { verifyCommand } from './keys/verify.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
 import { exportShares } from './unseal/write-shares.js';
 
-/** `quorate keys status|rotate|rekey|verify|ssh|export|decrypt|credentials|root ENV` */
+/** `quorate keys status|rotate|rekey|verify|offboard|ssh|export|decrypt|credentials|root ENV` */
 export function keysCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
   return new Command('keys')
     .addCommand(statusCommand(io))
     .addCommand(rotateCommand(io, input))
     .addCommand(rekeyCommand(io, input))
     .addCommand(verifyCommand(io, input))
+    .addCommand(offboardCommand(io, input))
     .addCommand(sshCommand(io))
     .addCommand(exportCommand(io))
     .addCommand(decryptCommand(io))
@@ -92,15 +94,20 @@ function noKeys(name: string): QuorateError {
 /** `quorate keys export ENV --to DIR [--new]` */
 function exportCommand(io: CommandIO): Command {
   const command = environmentCommand('export')
-    .description('write the encrypted shares to files, one for each holder, for `gpg --decrypt`')
+    .description("write each holder's recovery kit and shares, encrypted for `gpg --decrypt`")
     .requiredOption('--to <dir>', 'directory for the files')
     .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
     .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
       runOnDeployed(io, name, async ({ environment, spec }) => {
-        const files = await exportShares(io, { environment, spec }, resolve(io.cwd, options.to), options.new);
+        const { files, kits } = await exportShares(io, { environment, spec }, resolve(io.cwd, options.to), options.new);
         const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
-        io.print(options.json ? JSON.stringify(files, null, 2) : lines.join('\n'));
+        const listed = files.map((one) => ({
+          ...one,
+          kit: kits.find((kit) => kit.fingerprint === one.fingerprint)?.file,
+        }));
+        io.print(options.json ? JSON.stringify(listed, null, 2) : lines.join('\n'));
+        for (const { file, holder } of kits) io.note(`recovery kit for ${holder}: ${file}`);
       }),
     );
   return withExitCodes(command, { 0: 'written', 1: 'there are no shares, or failed' });

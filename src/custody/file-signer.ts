@@ -60,6 +60,20 @@ export class FileSigner implements Signer {
     await this.keep({ lost, ...(await this.stored()) });
   }
 
+  /** The server CAs with their keys, for {@link resume}; null while clients may trust only a lost one. Secret. */
+  async serverAuthorities(): Promise<unknown> {
+    const { server, lost } = await this.stored();
+    return lost?.serving ? null : server;
+  }
+
+  /** Continues with these server CAs. The client CA is new, so that no copy of the old store can log in. */
+  async resume(server: unknown): Promise<void> {
+    await this.working.ensure(NAME, storedAuthorities, async () => ({
+      server: storedAuthorities.shape.server.parse(server),
+      client: [await createAuthority('client', this.environment, this.clock())],
+    }));
+  }
+
   async authorities(): Promise<Authorities> {
     const { server, client, lost } = await this.stored();
     return {

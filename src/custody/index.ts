@@ -1,11 +1,12 @@
 export { caKeyLost, FileSigner } from './file-signer.js';
-export { findKey } from './find-key.js';
+export { combineShares, findKey } from './find-key.js';
 export { roleOf } from './issue.js';
 export { KmsSigner } from './kms-signer.js';
 export { KnownAuthorities } from './known-authorities.js';
 export { clusterServerName, namesOfAll } from './node-names.js';
 export { findMasterKey, keepMasterKey, MasterKey, masterKey } from './peers/master-key.js';
 export { findKeyInShares, keepMasterShares, masterKeyFrom, readMasterShares } from './peers/master-shares.js';
+export { encryptFile, HolderKeys } from './pgp/holder-keys.js';
 export { nameOfKey } from './pgp/holders.js';
 export { decryptMessage, encryptMessage, generateKeyPair, type PgpKeyPair } from './pgp/key-pair.js';
 export {

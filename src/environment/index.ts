@@ -46,6 +46,7 @@ export { openSharedState, sharedStateOf } from './shared-state.js';
 export { fetchSnapshot, withCopies } from './snapshot-copies.js';
 export {
   assertOwnLocation,
+  forgetLocations,
   locationsOf,
   ownPrefix,
   writeRenamed,

@@ -97,6 +97,15 @@ export async function writeStateLocation(projectDir: string, name: string, locat
   await change(projectDir, ({ states }) => ({ states: { ...(states as Members), [name]: withoutDefaults(location) } }));
 }
 
+/** Removes the locations of the stores and states of these names from `cdktf.json`, so that they are local again. */
+export async function forgetLocations(projectDir: string, names: readonly string[]): Promise<void> {
+  const { stores, states } = locationsOf(projectDir);
+  if (!names.some((name) => name in stores || name in states)) return;
+  const others = (all: unknown) =>
+    Object.fromEntries(Object.entries(all ?? {}).filter(([name]) => !names.includes(name)));
+  await change(projectDir, (quorate) => ({ stores: others(quorate['stores']), states: others(quorate['states']) }));
+}
+
 /** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */
 export async function writeRenamed(projectDir: string, renamed: ProjectLocations['renamed']): Promise<void> {
   await change(projectDir, () => ({ renamed: Object.keys(renamed).length > 0 ? renamed : undefined }));

@@ -65,3 +65,6 @@ export function providerMayApply({ platform, env }: Pick<NodeJS.Process, 'platfo
 
 /** The file in a stack's directory that leads cdktf's Terraform to the shared state. It exists only while cdktf runs. */
 export const BACKEND_OVERRIDE = 'quorate_state_override.tf.json';
+
+/** Variable that `restore --kit` sets to the environment's name while it deploys nodes that have to stay empty. */
+export const RESTORING = 'QUORATE_RESTORING';

@@ -40,6 +40,13 @@ const plan = z.object({
 /** Arguments with which the provider no longer uses the cluster and the login of its environment variables. */
 const OWN_CONNECTION = /^(address|namespace|token|auth_login\w*)$/;
 
+/** Whether a provider of this plan may use another cluster or login than {@link providersClient}. */
+export function hasOwnConnection(json: unknown): boolean {
+  return Object.values(plan.parse(json).configuration?.provider_config ?? {}).some(
+    ({ name, expressions }) => name === 'vault' && Object.keys(expressions).some((key) => OWN_CONNECTION.test(key)),
+  );
+}
+
 /** A policy that a plan creates. */
 export interface NewPolicy {
   readonly address: string;
@@ -52,10 +59,8 @@ export interface NewPolicy {
 
 /** The policies that a plan creates, and the addresses of those for which it does not say where. */
 export function newPoliciesIn(json: unknown): { policies: readonly NewPolicy[]; unknown: readonly string[] } {
-  const { resource_changes, configuration } = plan.parse(json);
-  const hasOwnConnection = Object.values(configuration?.provider_config ?? {}).some(
-    ({ name, expressions }) => name === 'vault' && Object.keys(expressions).some((key) => OWN_CONNECTION.test(key)),
-  );
+  const { resource_changes } = plan.parse(json);
+  const isElsewhere = hasOwnConnection(json);
   const changes = resource_changes.flatMap((one) => policyChange.safeParse(one).data ?? []);
   const pathOf = (one: z.output<typeof values> | null) => `${one?.namespace ?? ''}/${one?.name?.toLowerCase()}`;
   // These are the stack's own, and the review shows their deletion.
@@ -65,7 +70,7 @@ export function newPoliciesIn(json: unknown): { policies: readonly NewPolicy[]; 
   for (const { address, change } of changes) {
     if (!change.actions.includes('create') || deleted.includes(pathOf(change.after))) continue;
     const { name, namespace, policy: text } = change.after ?? {};
-    if (name === undefined || change.after_unknown?.namespace || hasOwnConnection) unknown.push(address);
+    if (name === undefined || change.after_unknown?.namespace || isElsewhere) unknown.push(address);
     else policies.push({ address, name, namespace: namespace ?? '', text });
   }
   return { policies, unknown };
@@ -107,7 +112,8 @@ export async function compareWithCluster(
   }
 }
 
-async function providersClient(env: NodeJS.ProcessEnv): Promise<EngineClient> {
+/** A client with the address, CA and token that the provider uses. Close it after use. */
+export async function providersClient(env: NodeJS.ProcessEnv): Promise<EngineClient> {
   const { VAULT_ADDR: address, VAULT_CACERT: caFile, VAULT_TLS_SERVER_NAME: servername } = env;
   if (!address) throw new Error('VAULT_ADDR is not set');
   const tokenFile = join(env['HOME'] ?? homedir(), '.vault-token');

@@ -1,5 +1,4 @@
 // The end of a deploy whose stack has an operations host.
-import { join, relative } from 'node:path';
 import * as z from 'zod';
 import { environmentOf, findProjectDir, locationsOf } from '../../environment/index.js';
 import { type CommandIO, interruptible, isCi } from '../../lib/index.js';
@@ -7,12 +6,12 @@ import { readRecovery } from '../../operations/backup/recovery.js';
 import { finishSetUp } from '../../operations/set-up/finish.js';
 import { isOnHost, layoutOf, movedLocations, type Service } from '../../operations/set-up/service-layout.js';
 import { readStack } from '../../operations/store/stack.js';
-import { QuorateError } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
 import { configurationStacks } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
 import { holdingOf } from '../keys/recipes.js';
-import { exportShares } from '../unseal/write-shares.js';
+import { exportForHandOut } from '../unseal/write-shares.js';
 
 const resources = z.array(z.object({ type: z.string(), change: z.object({ after: z.unknown() }) }));
 const planned = z.object({ resource_changes: resources.default([]) });
@@ -58,10 +57,14 @@ export async function finishDeploy(io: CommandIO, service: Service, plan: StackP
   const failure = await interruptible(async (signal) => {
     const context = { environment: environmentOf(io.cwd, name), signal, progress: io.note, warn };
     await finishSetUp(context, service, readStack({ ...plan, name }));
-    // Last, so that the run that finishes an interrupted set-up names the files.
-    todo.push(...(await exportOnce(io, name)));
     return null;
   }).catch((error: unknown) => String(error));
+  // Last, so that the run that finishes an interrupted set-up names the files.
+  todo.push(
+    ...(await exportOnce(io, name).catch((error: unknown) => [
+      `Export the shares, which has failed: ${reasonOf(error)}`,
+    ])),
+  );
   if (movedLocations(findProjectDir(io.cwd), service).store) {
     todo.unshift(`Commit cdktf.json: the store is now on ${host.address}.`);
     todo.push(`For each colleague's account, run on ${host.address}: sudo gpasswd --add NAME ${layoutOf(name).group}`);
@@ -73,17 +76,15 @@ export async function finishDeploy(io: CommandIO, service: Service, plan: StackP
 /** Exports the shares unless that was done before, and returns what to do with them. */
 async function exportOnce(io: CommandIO, name: string): Promise<readonly string[]> {
   const { environment, spec } = await deployed(io.cwd, name);
-  if (!(await readRecovery(environment, spec))?.risks.some(({ id }) => id === 'shares-not-exported')) return [];
-  const dir = join(
-    findProjectDir(io.cwd),
-    'shares',
-    `${name}-${new Date().toISOString().slice(0, 16).replace(':', '')}`,
-  );
-  for (const { file, holder } of await exportShares(io, { environment, spec }, dir))
-    io.note(`wrote ${relative(io.cwd, file)} for ${holder}`);
+  if (
+    !(await readRecovery(environment, spec))?.risks.some(
+      ({ id }) => id === 'shares-not-exported' || id === 'kit-outdated',
+    )
+  )
+    return [];
   const { keyFile } = await holdingOf(io.env, environment, spec);
   return [
-    `Give each share holder their files in ${relative(io.cwd, dir)}.`,
+    ...(await exportForHandOut(io, { environment, spec })),
     ...(keyFile ? [`Back up your private key, apart from those files: ${keyFile}`] : []),
   ];
 }

@@ -5,6 +5,7 @@ import { rootTokenJob } from '../../operations/keys/root-token.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
+import { unusedDirectory } from '../unseal/write-shares.js';
 
 /** `quorate keys rekey ENV [--cancel]` */
 export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
@@ -26,7 +27,7 @@ export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
           prepare: async (environment, spec) => rekeyJob(await personalShare(environment, spec, input)),
           render: ({ given, required, made, holders }) =>
             made
-              ? `${holders.length} new shares are stored, not in use yet; hand them out with \`quorate keys export ${name} --new --to new-shares\`, then each new holder runs \`quorate keys verify ${name}\``
+              ? `${holders.length} new shares are stored, not in use yet; hand them out with \`quorate keys export ${name} --new --to ${unusedDirectory(io.cwd, 'new-shares')}\`, then each new holder runs \`quorate keys verify ${name}\``
               : renderTurn({ given, required }),
         }),
   );

@@ -5,6 +5,7 @@ import { type RootTurn, rotateRootJob } from '../../operations/keys/rotate-root.
 import { dayTwoOptions, runDayTwo } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
+import { unusedDirectory } from '../unseal/write-shares.js';
 
 /** `quorate keys rotate ENV [--root]` */
 export function rotateCommand(io: CommandIO, input: ShareInput): Command {
@@ -24,7 +25,7 @@ export function rotateCommand(io: CommandIO, input: ShareInput): Command {
             const which = spec.seal.type === 'shamir' ? 'pending' : 'in force';
             return rotateRootJob(await personalShare(environment, spec, input, which));
           },
-          render: (turn) => renderRoot(name, turn),
+          render: (turn) => renderRoot(io, name, turn),
         })
       : runDayTwo(io, name, options, {
           kind: 'keys-rotate',
@@ -34,7 +35,7 @@ export function rotateCommand(io: CommandIO, input: ShareInput): Command {
   );
 }
 
-function renderRoot(name: string, { rotated, ...turn }: RootTurn): string {
+function renderRoot({ cwd }: CommandIO, name: string, { rotated, ...turn }: RootTurn): string {
   if (rotated === null) return renderTurn(turn);
   const { seal, term, snapshot, taken_meanwhile: meanwhile } = rotated;
   const lines = [
@@ -42,7 +43,7 @@ function renderRoot(name: string, { rotated, ...turn }: RootTurn): string {
     meanwhile.length > 0 &&
       `Warning: with the old keys, a snapshot taken during the rotation reveals the new ones: ${meanwhile.join(', ')}. Rotate again between two scheduled snapshots.`,
     seal === 'peers' &&
-      `Hand out the new seal shares now: \`quorate keys export ${name} --to rotated-shares\`. Without the store, only they open new snapshots. Keep the old files for older snapshots.`,
+      `Hand out the new seal shares now: \`quorate keys export ${name} --to ${unusedDirectory(cwd, 'rotated-shares')}\`. Without the store, only they open new snapshots. Keep the old files for older snapshots.`,
     seal !== 'peers' &&
       seal !== 'shamir' &&
       `The ${seal} key was not changed: whoever can use it opens every snapshot.`,

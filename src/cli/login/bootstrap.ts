@@ -7,8 +7,9 @@ import { textOf } from '../../lib/index.js';
 import { ADMINISTRATORS, administratorNames, administratorsFile, onCode, QuorateError } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
-import { planStack } from '../../terraform/stack-plan.js';
+import { planStack, type StackPlan } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
+import { findLostObjects } from '../configuration/lost-objects.js';
 import { configurationProblem } from '../deploy/configuration-check.js';
 import { ownShare } from '../keys/decrypt.js';
 import { type Holding, holdingOf, rootRevocationRecipe } from '../keys/recipes.js';
@@ -110,7 +111,7 @@ async function deployUsers({ io, name, env }: Session, stack: string, users: rea
   const before = process.env;
   process.env = { ...env, VAULT_TOKEN: root };
   try {
-    const plan = await planStack(stack, { ...io, targets: [USERS] });
+    const plan = await planUsers({ ...io, env: process.env }, stack);
     try {
       const again = 'Correct the cause, and run the command again.';
       if (plan.complaint !== null) throw failure(plan.complaint, again);
@@ -125,6 +126,20 @@ async function deployUsers({ io, name, env }: Session, stack: string, users: rea
   } finally {
     process.env = before;
   }
+}
+
+/** If the stack's state is lost, it first gets the listed administrators back. */
+async function planUsers(io: Session['io'], stack: string): Promise<StackPlan> {
+  const plan = () => planStack(stack, { ...io, targets: [USERS] });
+  const first = await plan();
+  const lost = await findLostObjects(io, first, true).catch((error: unknown) => {
+    first.dispose();
+    throw error;
+  });
+  if (!lost) return first;
+  io.note(lost.text);
+  await lost.import().finally(first.dispose);
+  return await plan();
 }
 
 function assertOnlyAdds(plan: unknown, name: string, users: readonly string[]): void {

@@ -92,6 +92,8 @@ export async function setPasswords(session: Session, users: readonly string[], s
   }
   for (const [user, password] of await newPasswords(io, users, source)) {
     await writePassword(client, user, password);
-    io.note(`The password of ${user} is set.`);
+    io.note(
+      `The password of ${user} is set. Their tokens stay valid; to end them: vault lease revoke -prefix auth/${ADMINISTRATORS.mount}/login/${user}/`,
+    );
   }
 }

@@ -1,5 +1,6 @@
 import type { StoredSnapshot } from '../../cluster/index.js';
-import { type Paint, plain, type SnapshotManifest, type StatusReport } from '../../schema/index.js';
+import { engineCapabilities } from '../../engine/index.js';
+import { engineRelease, type Paint, plain, type SnapshotManifest, type StatusReport } from '../../schema/index.js';
 import { table } from './table.js';
 
 /** Whether a snapshot is whole; `problem` says why it is not. */
@@ -58,10 +59,12 @@ function rowOf(manifest: SnapshotManifest, ...location: readonly string[]): stri
  */
 export function renderSnapshot(manifest: SnapshotManifest, machines: readonly string[] = []): string {
   const { id, cluster_id, engine, seal, shares, index, term, size, sha256, taken, taken_by, kind, reason } = manifest;
+  const release = engineRelease.safeParse(engine).data;
+  const isNamed = release === undefined || engineCapabilities(release).sharesNamed;
   return [
     `snapshot ${id} (${kind}: ${reason})`,
     `cluster  ${cluster_id}, ${engine.name} ${engine.version}, sealed by ${seal.type} ${seal.key}`,
-    `shares   ${shares === null ? 'unknown' : `of the generation ${shares}`}`,
+    `shares   ${shares === null ? 'unknown' : isNamed ? `of the generation ${shares}` : 'those in use when it was taken'}`,
     `log      index ${index}, term ${term}`,
     `archive  ${bytes(size)}, sha256 ${sha256}`,
     `taken    ${taken} by ${taken_by}`,

@@ -1,15 +1,17 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
-import { type CommandIO, ignoreInGit } from '../../lib/index.js';
-import { recordExport } from '../../operations/backup/records.js';
+import { type Environment, findProjectDir } from '../../environment/index.js';
+import { type CommandIO, createFileExclusively, ignoreInGit } from '../../lib/index.js';
+import { recordExport, recordKits } from '../../operations/backup/records.js';
 import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { type KeptShares, readShares } from '../../operations/keys/report.js';
-import { onCode, QuorateError } from '../../schema/index.js';
+import { createKits } from '../../operations/kits/create.js';
+import { onCode, QuorateError, reasonOf, visible } from '../../schema/index.js';
 import { recorded } from '../backup-record.js';
 
-/** Writes all shares of the holders, and records that. @param pending those of a rekey that is not verified yet */
+/** Writes the holders' shares and recovery kits, and records that. @param pending only the shares of a rekey that is not verified yet */
 export async function exportShares(
   io: CommandIO,
   { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
@@ -23,7 +25,39 @@ export async function exportShares(
     ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
   ];
   await recorded(io, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
-  return files;
+  const kits = pending ? [] : await writeKits(io, environment, spec, dir);
+  return { files, kits };
+}
+
+/** The shares are written by now, so a failure is only a warning, and `status` keeps asking for kits. */
+async function writeKits(io: CommandIO, environment: Environment, spec: ClusterSpec, dir: string) {
+  const made = await createKits(environment, spec).catch((error: unknown) => {
+    io.note(`Warning: no recovery kits were written: ${reasonOf(error)}`);
+  });
+  if (!made) return [];
+  ignoreInGit(dir, ['/kit-*.tar.gpg']);
+  // One of the same name is of the same edition.
+  for (const { file, content } of made.kits) await createFileExclusively(join(dir, file), content, { mode: 0o600 });
+  await recorded(io, recordKits(environment, made.edition));
+  return made.kits.map(({ name, fingerprint, file }) => ({
+    holder: visible(name),
+    fingerprint,
+    file: join(dir, file),
+  }));
+}
+
+/** Exports into a new directory below `shares` in the project. Returns one line about each file to hand out. */
+export async function exportForHandOut(io: CommandIO, deployed: Parameters<typeof exportShares>[1]) {
+  const time = new Date().toISOString().slice(0, 19).replaceAll(':', '');
+  const dir = join(findProjectDir(io.cwd), 'shares', `${deployed.environment.name}-${time}`);
+  const { files, kits } = await exportShares(io, deployed, dir);
+  return (kits.length > 0 ? kits : files).map(({ file, holder }) => `Give ${relative(io.cwd, file)} to ${holder}.`);
+}
+
+/** This name for a new directory, with a number if it is taken. */
+export function unusedDirectory(cwd: string, name: string, number = 1): string {
+  const numbered = number === 1 ? name : `${name}-${number}`;
+  return existsSync(join(cwd, numbered)) ? unusedDirectory(cwd, name, number + 1) : numbered;
 }
 
 /**

@@ -54,6 +54,11 @@ export class SealedStore {
     return entries;
   }
 
+  /** Adds the entry of a cluster whose own store is lost to the archive, where a restore of its snapshot finds it. */
+  async addToArchive(entry: EntryIn<'confirmed'>, reason: string): Promise<void> {
+    await this.copy({ ...entry, state: 'archived', archived: new Date().toISOString(), reason });
+  }
+
   private async copy(entry: EntryIn<'archived'>): Promise<void> {
     const key = `${this.dir}/archive/${entry.operation}`;
     await this.write(key, entry, await this.store.get(key));

@@ -2,7 +2,7 @@
 // They hold no secret and only affect advice, so they are written without the lock.
 import * as z from 'zod';
 import { type ClusterSpec, generationOf } from '../../cluster/index.js';
-import { type EntryIn, SealedStore } from '../../custody/index.js';
+import { type EntryIn, nameOfKey, SealedStore } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
 import { type SnapshotManifest, visible } from '../../schema/index.js';
@@ -62,6 +62,37 @@ export async function readRecords({ store }: Owner, current: CurrentShares) {
 
 export async function recordExport({ store }: Owner, sets: readonly KeptShares[]): Promise<void> {
   for (const set of sets) await write(store, exportKey(set));
+}
+
+/**
+ * Identifies the edition of the recovery kits: it changes when earlier ones would no longer restore the cluster as it is.
+ * Null where there are no kits: in a lab, and after an adoption until the first rekey.
+ */
+export async function kitEdition({ signer }: Environment, spec: ClusterSpec, { entry, peers }: CurrentShares) {
+  const { type, recipients, threshold } = spec.custody;
+  if (type === 'lab' || entry.messages.length === 0) return null;
+  const holders = recipients.flatMap((key) => nameOfKey(key) ?? []);
+  if (holders.length === 0) return null;
+  const { sftp, endpoint, bucket, prefix } = spec.snapshots?.storage ?? {};
+  const key = keyOf('kits', [
+    [entry.cluster_id, entry.generation, peers?.shares.messages, spec.seal],
+    [holders.map(({ fingerprint }) => fingerprint), threshold],
+    [sftp?.host, sftp?.folder, endpoint, bucket, prefix],
+    (await signer.authorities()).server,
+  ]);
+  return { key, holders: holders.map(({ name }) => visible(name)) };
+}
+
+/** The holders who have no current kit, although shares were exported at some time. */
+export async function holdersWithoutKit(environment: Environment, spec: ClusterSpec, current: CurrentShares) {
+  const [edition, keys] = await Promise.all([kitEdition(environment, spec, current), environment.store.list(PREFIX)]);
+  const wasExported = keys.some((key) => key.startsWith(`${PREFIX}exported-`));
+  return edition && wasExported && !keys.includes(edition.key) ? edition.holders : [];
+}
+
+/** @param edition the `key` of {@link kitEdition} */
+export async function recordKits({ store }: Owner, edition: string): Promise<void> {
+  await write(store, edition);
 }
 
 /** Keeps the time of the newest snapshot that was pulled. */

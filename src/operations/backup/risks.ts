@@ -16,6 +16,8 @@ export interface RecoveryInputs {
   /** Whether the private key of a holder whom no other can replace is on this computer. */
   readonly hasEssentialKey: boolean;
   readonly isExported: boolean;
+  /** The holders whose recovery kit is outdated or missing. @default none */
+  readonly withoutKit?: readonly string[];
   /** Seconds between scheduled snapshots; null without a schedule. */
   readonly every: number | null;
   /** State of `copyTo`. `inside`: it leads to a server of the cluster. `unknown`: no leader reports on it. */
@@ -36,6 +38,7 @@ export interface Risk {
     | 'lab-custody'
     | 'single-holder'
     | 'shares-not-exported'
+    | 'kit-outdated'
     | 'backup-not-verified';
   readonly message: string;
   readonly fix: string;
@@ -49,9 +52,14 @@ export function risksOf(inputs: RecoveryInputs, now: number): readonly Risk[] {
   const copy = copyRisk(inputs, now);
   // A lab is disposable, unless its stack asks for snapshots.
   if (isLab(inputs)) return copy && inputs.every !== null ? [copy] : [];
-  return [copy, storeRisk(inputs), holderRisk(inputs), exportRisk(inputs), verificationRisk(inputs)].flatMap(
-    (risk) => risk ?? [],
-  );
+  return [
+    copy,
+    storeRisk(inputs),
+    holderRisk(inputs),
+    exportRisk(inputs),
+    kitRisk(inputs),
+    verificationRisk(inputs),
+  ].flatMap((risk) => risk ?? []);
 }
 
 export function isLab({ local, isLabCustody }: RecoveryInputs): boolean {
@@ -128,8 +136,17 @@ function exportRisk({ name, isExported, isLabCustody }: RecoveryInputs): Risk | 
   };
 }
 
+function kitRisk({ name, withoutKit = [] }: RecoveryInputs): Risk | null {
+  if (withoutKit.length === 0) return null;
+  return {
+    id: 'kit-outdated',
+    message: `new recovery kit needed for ${withoutKit.join(' and ')}`,
+    fix: `Run \`npx quorate keys export ${name} --to DIR\` with a new directory, and give each holder their kit.`,
+  };
+}
+
 function verificationRisk(inputs: RecoveryInputs): Risk | null {
-  const { name, seal, verified, verifiedOnCluster, isDrilled, pulled } = inputs;
+  const { name, seal, verified, verifiedOnCluster, isDrilled, pulled, copies } = inputs;
   if (verified) return null;
   const id = 'backup-not-verified';
   // A drill uses the keys in the store, and so says nothing about the holders' shares.
@@ -144,5 +161,6 @@ function verificationRisk(inputs: RecoveryInputs): Risk | null {
   }
   const verify = `npx quorate keys verify ${name} --snapshot DIR/ID.snap${seal === 'static' ? ' --seal-key FILE' : ''}`;
   const fix = `Run ${pull}\nThen give the holders' shares to \`${verify}\` (${GUIDES}/restore.md).`;
-  return { id, message, fix };
+  const withKits = `Run \`npx quorate restore ${name} --plan --kit FILES\` with a threshold of recovery kits. Without kits:\n`;
+  return { id, message, fix: copies === 'working' ? withKits + fix : fix };
 }

@@ -28,10 +28,10 @@ export interface SealedSnapshot {
 /**
  * Verifies a snapshot's checksums, and finds out what opens it.
  *
- * @param sealKeyFile a copy of the store's `working/keys/seal`, for a static seal
+ * @param sealKeyFile a copy of the store's `working/keys/seal`, or its content, for a static seal
  * @throws QuorateError `QRT-SNAPSHOT-MISSING`, `QRT-SNAPSHOT-BROKEN`, `QRT-SNAPSHOT-OTHER-SEAL`, `QRT-SECRETS-UNSAVED`
  */
-export async function readSealedSnapshot(path: string, sealKeyFile?: string): Promise<SealedSnapshot> {
+export async function readSealedSnapshot(path: string, sealKeyFile?: string | Buffer): Promise<SealedSnapshot> {
   const another = `Specify a file from \`quorate snapshot pull\` or \`bao operator raft snapshot save\`. ${KEEP_RUNNING}`;
   if (!(await stat(path).catch(() => null))?.isFile())
     throw new QuorateError('QRT-SNAPSHOT-MISSING', `there is no file ${path}`, another);
@@ -119,14 +119,19 @@ async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) 
   return { isKey: (key: Uint8Array) => recoveryKey.equals(key), shares: found?.others ?? given };
 }
 
-async function readStaticKeys(path: string, file: string | undefined): Promise<readonly SealKey[]> {
+async function readStaticKeys(path: string, file: string | Buffer | undefined): Promise<readonly SealKey[]> {
   const fix = "Specify your copy of the store's file working/keys/seal with --seal-key.";
   if (file === undefined) throw otherSeal(`${basename(path)} has a static seal, whose key is needed too`, fix);
   try {
-    return z.object({ keys: z.array(sealKey) }).parse(JSON.parse(textOf(await readFile(file)))).keys;
+    return z
+      .object({ keys: z.array(sealKey) })
+      .parse(JSON.parse(textOf(typeof file === 'string' ? await readFile(file) : file))).keys;
   } catch {
     // The parsers' messages may quote a key.
-    throw otherSeal(`${file} cannot be read, or is not the key file of a static seal`, fix);
+    throw otherSeal(
+      `${typeof file === 'string' ? file : 'the key in the kits'} cannot be read, or is not the key file of a static seal`,
+      fix,
+    );
   }
 }
 

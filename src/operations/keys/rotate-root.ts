@@ -43,14 +43,15 @@ interface Ceremony {
  * One share holder's turn in replacing the root key, the encryption key and the master key of a peer seal.
  *
  * @param share a recovery share or, with the Shamir seal, a new share of a rekey; null where the lab's key decrypts them
+ * @param hasNewMaster whether {@link masterKeyJob} has just replaced the master key. @default false
  * @throws QuorateError `QRT-ROTATION-REFUSED`, `QRT-NO-REKEY` or `QRT-REKEY-WAITS` before any change; `QRT-WRONG-SHARE`
  */
-export function rotateRootJob(share: string | null): Preparation<RootTurn> {
+export function rotateRootJob(share: string | null, hasNewMaster = false): Preparation<RootTurn> {
   return async (context, interrupted) => {
     const { access, spec } = context;
     const { seal, kind, pending } = await confirmedKeys(access, spec);
     await assertReady(context, seal);
-    const sealSteps = seal === 'peers' ? await masterKeySteps(context) : [];
+    const sealSteps = seal === 'peers' && !hasNewMaster ? await masterKeySteps(context) : [];
     const { leader, ceremonies, caution } = await leaderWithoutToken(context);
     const isShamir = kind === 'unseal';
     const isRekeying = pending !== null && (await ceremonies.rekey(kind).status()).verification_nonce !== '';
@@ -104,6 +105,31 @@ export function rotateRootJob(share: string | null): Preparation<RootTurn> {
         return { given: required, required, rotated: { seal, ...(await encryption.conclude(ctx)), ...end } };
       },
     };
+  };
+}
+
+/** Replaces only the master key of a peer seal. @throws QuorateError `QRT-ROTATION-REFUSED` */
+export const masterKeyJob: Preparation<void> = async (context) => {
+  await assertReady(context, (await confirmedKeys(context.access, context.spec)).seal);
+  return { steps: await masterKeySteps(context), conclude: async () => undefined };
+};
+
+/**
+ * Enters a recovery share that is not in use yet for the next {@link rotateRootJob}, unless it would be the last one. The
+ * engine checks shares only when it has enough of them.
+ *
+ * @param isFirst discards the shares that were entered before
+ */
+export function enterEarlyJob(share: string, isFirst: boolean): Preparation<void> {
+  return async (context) => {
+    const { leader, ceremonies } = await leaderWithoutToken(context);
+    return shareGiving([share], `${leader} keeps it for the rotation of the root key`, async () => {
+      const { started, nonce } = await ceremonies.rekey('unseal').status();
+      if (started && isFirst) await ceremonies.rekey('unseal').cancel(nonce);
+      const ceremony = withRecoveryShares(ceremonies);
+      const { given, required } = await ceremony.status();
+      if (given + 1 < required) await ceremony.give(share);
+    });
   };
 }
 

@@ -1,6 +1,7 @@
 // Turns status reports into the service's checks. Pure.
 import { commandForGap, type Problem, QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
 import { isServing } from '../heal/verify.js';
+import type { Status } from '../status/status.js';
 import { systemAdvice } from '../status/system-advice.js';
 import { type Check, checkOf, type Finding, findingsOf, type OpenProblem } from './events.js';
 
@@ -79,7 +80,7 @@ export function statusCheck(
 
 /** What a person has to do although the cluster is healthy. @param reboots whether the service reboots servers */
 export function adviceCheck(
-  status: StatusReport,
+  status: Status,
   { reboots, open }: { readonly reboots: boolean; readonly open: readonly OpenProblem[] },
   at: number,
   graceMs: number,
@@ -90,6 +91,8 @@ export function adviceCheck(
     const fix = `Run \`${commandForGap(environment, engine, gap)}\`.`;
     advice.push({ code: 'QRT-ENGINE-UNSAFE', message: gap.reason, fix });
   }
+  for (const { id, message, fix } of status.recovery?.risks ?? [])
+    if (id === 'kit-outdated') advice.push({ code: 'QRT-KIT-OUTDATED', message, fix });
   const findings = advice.map((one) => ({
     ...one,
     graceMs: reboots && one.code === 'QRT-REBOOT-PENDING' ? 3 * DAY_MS : graceMs,

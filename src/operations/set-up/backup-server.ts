@@ -14,12 +14,16 @@ const RELOAD = `for unit in ssh sshd; do
   if systemctl --quiet is-active $unit.service; then systemctl reload $unit.service; break; fi
 done`;
 
+const rootOf = (environment: string) => `/srv/quorate-backup/${environment}`;
+/** Where the backup server has the copies of an environment's snapshots. */
+export const copiesDirectory = (environment: string): string => rootOf(environment) + BACKUP_FOLDER;
+
 async function layoutOf({ environment }: SetUpContext) {
   const account = await Account.of('backup', environment);
-  const root = `/srv/quorate-backup/${environment.name}`;
+  const root = rootOf(environment.name);
   const [settings, keys] = [`${DROP_INS}/${account.name}.conf`, `${DROP_INS}/${account.name}.keys`];
   const isConfined = `sshd -T -C user=${account.name},host=node,addr=192.0.2.1 | grep -qixF 'chrootdirectory ${root}'`;
-  return { account, root, copies: root + BACKUP_FOLDER, settings, keys, isConfined };
+  return { account, root, copies: copiesDirectory(environment.name), settings, keys, isConfined };
 }
 
 /** Can be repeated. @throws QuorateError of {@link onHost} */

@@ -20,10 +20,12 @@ import {
   observeWithSettings,
   orphanedApply,
 } from '../../environment/index.js';
+import { shellWord } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { deployCommand, hasCode, type StatusReport, safetyOf, supportGap } from '../../schema/index.js';
 import { type Recovery, readRecovery } from '../backup/recovery.js';
 import { lastDrill } from '../drills/restore-record.js';
+import { readOffboarding } from '../offboard/record.js';
 import { endpointNotes } from './endpoint.js';
 import { asNote, withFindings } from './findings.js';
 import { futureDates } from './future-dates.js';
@@ -79,9 +81,10 @@ export async function readStatus(
     ? [cause, ...ofCluster.problems.map((one) => ({ ...one, fix: cause.fix }))]
     : ofCluster.problems;
   const { observation, unread, namespaces } = observed;
-  const [oldProcesses, network] = await Promise.all([
+  const [oldProcesses, network, offboarding] = await Promise.all([
     returnedProcesses(environment, observation.observed),
     networkFindings(observation, firewalls),
+    readOffboarding(environment.store).catch(() => undefined),
   ]);
   const isUnobserved = isOlder || (build?.agent_revision ?? 0) < OBSERVING_REVISION;
   const found = withFindings([...ofNodes, ...badProblems(oldProcesses), ...sealedNamespaces(namespaces)], {
@@ -116,6 +119,11 @@ export async function readStatus(
     notes: [
       ...(isOlder ? [newerSettings(report.environment)] : []),
       ...notes,
+      ...(offboarding
+        ? [
+            `The keys that ${offboarding.person} knows are not all replaced. Continue with \`npx quorate keys offboard ${report.environment} ${shellWord(offboarding.person)}\`.`,
+          ]
+        : []),
       ...endpointNotes(observed.spec),
       ...nodeUrlProblems(observed.spec, observed.urls).map(asNote),
       ...systemAdvice(report.environment, report.nodes, now).map(asNote),

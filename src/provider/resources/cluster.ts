@@ -14,6 +14,7 @@ import { namespaceRiskToPlan, observeForPlan, type PlanObservation } from '../..
 import { assertSameName } from '../../operations/deploy/unchangeable.js';
 import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
+import { assertNotAwaitingData } from '../../operations/kits/progress.js';
 import { wantedReturn } from '../../operations/rollback/restore-cost.js';
 import { hasSecondary, QuorateError, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
@@ -53,6 +54,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const { environment, name } = ctx.config;
     if (typeof environment === 'string' && typeof name === 'string') {
       await assertSameName(ctx.provider.environment(environment), name);
+      if (ctx.config.standby_of === null) await assertNotAwaitingData(ctx.provider.environment(environment));
     }
     await checkStateIsCurrent(ctx);
     const returnTo = await returnOf(ctx);

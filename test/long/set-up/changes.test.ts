@@ -48,7 +48,7 @@ describe.runIf(HAS_RIG)('changes to the set-up, and nights without an operator',
     const run = team.lab.start(program, args, { onLine });
     expect((await run.ended).text).toMatch(/deleting what was moved.*\s*$/);
     const printed = await team.deploy();
-    expect(printed).toMatch(/the copy was restored.*the service runs.*Give each share holder/s);
+    expect(printed).toMatch(/the copy was restored.*the service runs.*Give shares\S+kit-prod/s);
     await team.bootstrap('`npx quorate login prod --bootstrap YOUR-NAME`');
     team.commit('Deploy prod');
   });

@@ -1,0 +1,118 @@
+// A configuration stack whose state is lost or outdated takes its objects back, before its changes are reviewed.
+import { readFileSync } from 'node:fs';
+import * as z from 'zod';
+import { type EngineClient, EngineError } from '../../engine/index.js';
+import type { CommandIO } from '../../lib/index.js';
+import { planMaskOf } from '../../review/index.js';
+import { ADMINISTRATORS } from '../../schema/index.js';
+import { addressOf, addToState, type StateObject } from '../../terraform/add-to-state.js';
+import { configurationStackOf } from '../../terraform/configuration-stacks.js';
+import type { StackPlan } from '../../terraform/stack-plan.js';
+import { configurationProblem } from '../deploy/configuration-check.js';
+import { compareWithCluster, hasOwnConnection, newPoliciesIn, providersClient } from '../deploy/new-policies.js';
+import { existingAdministrators, existingObjects, isFindable } from './existing.js';
+
+const resource = z.object({
+  address: z.string(),
+  type: z.string(),
+  name: z.string(),
+  index: z.union([z.string(), z.number()]).optional(),
+  provider_name: z.string(),
+  schema_version: z.number(),
+  values: z.record(z.string(), z.unknown()).default({}),
+});
+const planned = z.object({
+  planned_values: z.object({ root_module: z.object({ resources: z.array(resource).default([]) }).optional() }),
+  resource_changes: z
+    .array(z.object({ address: z.string(), change: z.object({ actions: z.array(z.string()) }) }))
+    .default([]),
+});
+
+/** Objects that exist in the cluster, and not in the stack's state. */
+export interface LostObjects {
+  /** For the person who approves. */
+  readonly text: string;
+  /** Changes only the state. Plan again afterwards. */
+  readonly import: () => Promise<void>;
+}
+
+type Context = Pick<CommandIO, 'cwd' | 'env' | 'note'>;
+
+/**
+ * Null for any other stack, if nothing is lost, and in a cluster that shows no sign of an earlier deploy of this stack.
+ *
+ * @param isTargeted the plan has only the listed administrators, and nobody reviews it
+ */
+export async function findLostObjects(io: Context, plan: StackPlan, isTargeted = false): Promise<LostObjects | null> {
+  const stack = configurationStackOf(JSON.parse(readFileSync(plan.configurationFile, 'utf8')));
+  if (stack?.environment === undefined || plan.complaint !== null || hasOwnConnection(plan.json)) return null;
+  const { planned_values, resource_changes } = planned.parse(plan.json);
+  const actions = new Map(resource_changes.map(({ address, change }) => [address, change.actions.join()]));
+  const resources = planned_values.root_module?.resources.filter(({ type }) => type.startsWith('vault_')) ?? [];
+  const provider = resources[0]?.provider_name;
+  if (provider === undefined) return null;
+  const created = resources
+    .filter(({ address }) => actions.get(address) === 'create')
+    .map(({ type, name, index, schema_version: version, values: attributes }) => ({
+      type,
+      name,
+      index,
+      version,
+      attributes,
+    }));
+  const hasAdministrators = ADMINISTRATORS.variable in stack.configuration.variable;
+  const search = { io, plan, created, actions, isTargeted, hasAdministrators };
+  const client = await providersClient(io.env);
+  const objects = await lostIn(client.inNamespace(io.env['VAULT_NAMESPACE'] ?? ''), search)
+    .catch((error: unknown) => {
+      if (!(error instanceof EngineError && error.status === 403)) throw error;
+      io.note("Warning: this login may not look for objects and administrators that the stack's state has lost.");
+      return [];
+    })
+    .finally(() => client.close());
+  if (objects.length === 0) return null;
+  const line = (object: StateObject) =>
+    `  ${planMaskOf(plan.json).name(addressOf(object))}${actions.has(addressOf(object)) ? '' : ' (no longer listed, so the plan will remove it)'}`;
+  const unknown = created.filter((object) => !isFindable(object));
+  const text = [
+    `These objects of ${stack.name} exist in the cluster, and not in its state. Importing them changes nothing in the cluster:`,
+    ...objects.map(line),
+    ...(unknown.length > 0
+      ? ['Warning: if these exist too, the plan would overwrite them. Import them yourself:']
+      : []),
+    ...unknown.map(line),
+  ].join('\n');
+  return { text, import: () => addToState(plan.dir, provider, objects) };
+}
+
+interface Search {
+  readonly io: Context;
+  readonly plan: StackPlan;
+  readonly created: readonly StateObject[];
+  /** By address. */
+  readonly actions: ReadonlyMap<string, string>;
+  readonly isTargeted: boolean;
+  readonly hasAdministrators: boolean;
+}
+
+async function lostIn(client: EngineClient, search: Search): Promise<readonly StateObject[]> {
+  const { io, plan, created, actions, isTargeted, hasAdministrators } = search;
+  const identities = (hasAdministrators ? await existingAdministrators(client) : []).flatMap((found) => {
+    const wanted = created.find((one) => addressOf(one) === addressOf(found));
+    if (wanted) return { ...wanted, ...found, attributes: { ...wanted.attributes, ...found.attributes } };
+    return isTargeted || actions.has(addressOf(found)) ? [] : found;
+  });
+  if (created.length === 0) return identities;
+  const policies = await compareWithCluster(newPoliciesIn(plan.json).policies, io.env);
+  const isLost = policies.some(({ name, existing }) => name === ADMINISTRATORS.policy && existing !== 'none');
+  const isOutdated =
+    !isTargeted && (actions.size > created.length || policies.some(({ existing }) => existing === 'same'));
+  if (!isLost && !isOutdated) return identities;
+  // What the deploy refuses is somebody else's. Only a stack that has lost its whole state may have edited policies.
+  const problem = await configurationProblem({ ...io, note: () => undefined }, plan);
+  if (problem && (!isLost || problem.code === 'QRT-SAMPLES')) return [];
+  const existing = await existingObjects(client, created);
+  // Writing a policy again with the same rules is harmless, and every PKI mount has settings.
+  const isNeeded = isLost || existing.some(({ type }) => !/^vault_policy$|^vault_pki_.*config/.test(type));
+  return [...(isNeeded ? existing : []), ...identities];
+}

@@ -1,0 +1,116 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { ClusterSpec } from '../../cluster/index.js';
+import { HolderKeys } from '../../custody/index.js';
+import type { Environment } from '../../environment/index.js';
+import { type CommandIO, interruptible } from '../../lib/index.js';
+import { needsKeyService } from '../../operations/backup/records.js';
+import { withDeployLock } from '../../operations/heal/busy.js';
+import { labHoldsShares } from '../../operations/keys/report.js';
+import { offboardingOf, readOffboarding, STEPS, writeOffboarding } from '../../operations/offboard/record.js';
+import { type OffboardingContext, rotateAfter } from '../../operations/offboard/rotations.js';
+import { administratorsFile } from '../../schema/index.js';
+import { confirm } from '../confirm.js';
+import { type DayTwoOptions, dayTwoOptions, renderSteps, runOnDeployed } from '../day-two.js';
+import { environmentCommand } from '../exit.js';
+import { readShare, type ShareInput } from '../unseal/read-share.js';
+import { exportForHandOut } from '../unseal/write-shares.js';
+
+interface Options extends DayTwoOptions {
+  readonly share: boolean;
+  readonly clientsReady: boolean;
+  readonly yes: boolean;
+  readonly key?: string;
+}
+
+interface Deployed {
+  readonly environment: Environment;
+  readonly spec: ClusterSpec;
+}
+
+const REASONS: Readonly<Record<(typeof STEPS)[number], string>> = {
+  ssh: 'replace the SSH key of deploys, if the machines have one',
+  'new-cas': 'create new CAs, which the nodes trust beside the old ones',
+  stack: 'wait until clients trust the new CA, and the stack has no key that the person knows',
+  'old-cas': 'renew all certificates, and remove the old CAs',
+  seal: 'replace the master key of a peer seal; the nodes restart one at a time',
+  shares: 'in two rounds of the holders, replace the shares, the root key and the encryption key',
+  kits: 'write new recovery kits',
+};
+
+/** `quorate keys offboard ENV PERSON` */
+export function offboardCommand(io: CommandIO, input: ShareInput): Command {
+  const command = environmentCommand('offboard', 'prod')
+    .description(
+      'replace every key that somebody who has left may know. It stops where it needs people, and continues when it is run again',
+    )
+    .summary('replace all keys after somebody has left')
+    .argument('<person>', "part of a share holder's name or fingerprint")
+    .option('--no-share', 'the person holds no share, and their name is only a label')
+    .option('--clients-ready', 'all clients trust the new CA', false)
+    .option('--key <file>', 'your private key, if gpg does not have it')
+    .option('--yes', "do not ask whether the person's access is removed", false);
+  return dayTwoOptions(command).action((name: string, person: string, options: Options) =>
+    runOnDeployed(io, name, async (deployed) => {
+      const { environment, spec } = deployed;
+      const record = await offboardingOf(environment, spec, person, options.share);
+      const steps = STEPS.slice(STEPS.indexOf(record.next)).map((step) => ({ step, reason: REASONS[step] }));
+      const print = (json: object, text: string) => io.print(options.json ? JSON.stringify(json, null, 2) : text);
+      if (options.plan) return print({ environment: name, kind: 'keys-offboard', steps }, renderSteps(steps));
+      if (!(await readOffboarding(environment.store))) {
+        io.note(
+          `${renderSteps(steps)}\n\nFirst remove the access of ${record.person} to the servers, the store, the backups, the repository and the cluster (${administratorsFile(name)}), and end their sessions. Otherwise they can read the new keys too.`,
+        );
+        if (!options.yes) await confirm(io, name, 'the offboarding');
+      }
+      const context = {
+        ...deployed,
+        ...options,
+        progress: io.note,
+        shareOf: await shareSource(io, input, deployed, options),
+      };
+      const rotate = () => interruptible((signal) => rotateAfter({ ...context, signal }, record));
+      const awaited = await withDeployLock(() => environment, io.note, rotate);
+      const done = awaited.length === 0;
+      const todo = done ? [...(await exportForHandOut(io, deployed)), ...leftForPeople(spec)] : awaited;
+      if (done) await writeOffboarding(environment.store, null);
+      const title = done
+        ? `The keys that ${record.person} knew are replaced. What is left for people:`
+        : 'Not finished yet:';
+      print({ done, todo }, [`\n${title}`, ...todo.map((line) => `  ${line}`)].join('\n'));
+    }),
+  );
+}
+
+/** With `--key`, only that key counts: several holders may take turns at one workstation. */
+async function shareSource(
+  io: CommandIO,
+  input: ShareInput,
+  { environment, spec }: Deployed,
+  { key }: Options,
+): Promise<OffboardingContext['shareOf']> {
+  const keys = await (key === undefined ? HolderKeys.open(io.env) : HolderKeys.only(resolve(io.cwd, key)));
+  return async ({ messages }, which) => {
+    // After an adoption, only the holders have their shares.
+    if (messages.length === 0) return await readShare(input);
+    if (await labHoldsShares(environment, spec, which)) return null;
+    for (const message of messages) {
+      const share = await keys.decrypt(Buffer.from(message, 'base64'));
+      if (share) return share.toString().trim();
+    }
+    return undefined;
+  };
+}
+
+function leftForPeople({ environment, seal, names_certificate }: ClusterSpec): readonly string[] {
+  return [
+    `Give clients .quorate/${environment}/ca.pem again, so that they stop trusting the old CA.`,
+    `Check that \`npx quorate doctor ${environment}\` finds no other administrator, and search the audit log for tokens and logins that the person has created.`,
+    "Replace the service's webhook and heartbeat URLs, and QUORATE_APPROVAL_KEY in CI.",
+    ...(needsKeyService(seal.type)
+      ? ["Revoke their access to the seal's key service, and its stored credentials."]
+      : []),
+    ...(names_certificate ? ["Replace and revoke the stack's own certificate."] : []),
+    'Keep older snapshots and disks from them, and rotate the secrets that they could read.',
+  ];
+}

@@ -1,0 +1,144 @@
+// `quorate restore ENV --kit …`: verifies, shows the plan, asks, and rebuilds (decision 070).
+import { mkdir } from 'node:fs/promises';
+import { HostShell } from '../../drivers/index.js';
+import { originalName, validName } from '../../environment/index.js';
+import { type CommandIO, cacheDirectory } from '../../lib/index.js';
+import { recordSnapshotCheck } from '../../operations/backup/records.js';
+import type { Backups } from '../../operations/kits/backups.js';
+import type { StoreExtract } from '../../operations/kits/extract.js';
+import { kitError, type OpenKit } from '../../operations/kits/format.js';
+import { type Progress, readProgress } from '../../operations/kits/progress.js';
+import { findSurvivors, membersIn } from '../../operations/kits/survivors.js';
+import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
+import { reasonOf, type SnapshotManifest } from '../../schema/index.js';
+import { SnapshotDir } from '../../snapshots/index.js';
+import { privateDir } from '../../terraform/private-directory.js';
+import { confirm } from '../confirm.js';
+import { type DayTwoOptions, deployed } from '../day-two.js';
+import { endRequest, type KitOptions, openThreshold, writeReplies } from './kit-files.js';
+import { Rebuild } from './rebuild.js';
+import { planOf, renderPlan, renderResult } from './render.js';
+import { assertRestorable, backupsOf, readTarget, type Target } from './target.js';
+
+export interface FromKitsOptions extends KitOptions, DayTwoOptions {
+  /** An ID, `latest`, or a file. */
+  readonly snapshot: string;
+  readonly lost: readonly string[];
+  readonly replyTo?: string;
+  readonly backupCredentialsFile?: string;
+}
+
+interface Run {
+  readonly io: CommandIO;
+  readonly options: FromKitsOptions;
+  readonly target: Target;
+  readonly kits: readonly OpenKit[];
+  readonly newest: OpenKit;
+  readonly extract: StoreExtract;
+}
+
+/** @throws QuorateError `QRT-KIT`, `QRT-PRIVATE-KEY`, `QRT-STILL-EXISTS`, `QRT-CONFIRM`; later those of a deploy */
+export async function restoreFromKits(io: CommandIO, stack: string, options: FromKitsOptions): Promise<void> {
+  const name = originalName(io.cwd, validName(stack));
+  if (options.replyTo !== undefined) {
+    const replies = await writeReplies(io, name, options.replyTo, options);
+    return io.print(options.json ? JSON.stringify({ replies }, null, 2) : `Send back ${replies.join(' and ')}.`);
+  }
+  const began = performance.now();
+  const { kits, newest } = await openThreshold(io, name, options);
+  const extract = await extractOf(kits);
+  const target = await readTarget(io, stack, options.backupCredentialsFile);
+  const rebuild = new Rebuild(io, target);
+  const interrupted = await readProgress(rebuild.paths);
+  if (interrupted && !options.plan) assertSameSnapshot(interrupted.manifest, options.snapshot);
+  const progress =
+    (!options.plan && interrupted) || (await review({ io, options, target, kits, newest, extract }, rebuild));
+  if (progress) {
+    const { manifest, preserved } = progress;
+    const chosen = await chooseShares(kits, extract, manifest, rebuild.archiveOf(manifest));
+    await rebuild.finish(progress, { ...chosen, extract });
+    const { id: snapshot, cluster_id } = manifest;
+    const result = { snapshot, cluster_id, preserved, recovery_ms: Math.round(performance.now() - began) };
+    io.print(options.json ? JSON.stringify(result, null, 2) : renderResult(target, result));
+  }
+  if (progress || !interrupted) await endRequest(io, name);
+}
+
+function assertSameSnapshot({ id }: SnapshotManifest, wanted: string): void {
+  if (wanted === 'latest' || wanted.includes(id)) return;
+  throw kitError(
+    `an interrupted restore has begun with ${id}`,
+    'Finish it without --snapshot, and then restore the other snapshot into the running cluster.',
+  );
+}
+
+/** Everything up to the approval. Undefined with `--plan`. */
+async function review(run: Run, rebuild: Rebuild): Promise<Progress | undefined> {
+  const { io, options, target, kits, newest, extract } = run;
+  const backups = await backupsOf(io, target, newest, options.snapshot);
+  // The system's temporary directory may be in memory.
+  await mkdir(cacheDirectory(), { recursive: true });
+  const scratch = privateDir('restore', cacheDirectory());
+  try {
+    const { listed, manifest, archive } = await download(run, backups, new SnapshotDir(scratch.path));
+    const chosen = await chooseShares(kits, extract, manifest, archive);
+    const checking = checkTarget(run, manifest, archive);
+    const notes = options.plan
+      ? await checking.catch((error: unknown) => [`A restore would stop now: ${reasonOf(error)}`])
+      : await checking;
+    const plan = planOf(target, { location: backups.location, listed, manifest, extract, chosen, notes });
+    if (options.plan) {
+      await recordDrill(run, chosen);
+      return void io.print(options.json ? JSON.stringify(plan, null, 2) : renderPlan(plan));
+    }
+    io.note(renderPlan(plan));
+    if (!options.yes) await confirm(io, target.stack, 'the restore');
+    return await rebuild.begin(manifest, archive, await backups.preserve(manifest, archive));
+  } finally {
+    scratch.remove();
+    await backups.close?.();
+  }
+}
+
+async function download({ io, options: { snapshot }, newest }: Run, backups: Backups, into: SnapshotDir) {
+  io.note(`listing ${backups.location}`);
+  const listed = (await backups.list()).filter(({ cluster_id }) => cluster_id === newest.cluster_id);
+  const manifest = listed.find(({ id }) => id === snapshot || snapshot === 'latest' || snapshot.endsWith('.snap'));
+  if (!manifest) {
+    const fix =
+      listed.length > 0
+        ? 'Run the command with --plan and without --snapshot, which lists them.'
+        : 'If you have one elsewhere, add --snapshot FILE.snap.';
+    throw kitError(`${backups.location} has no such snapshot of the cluster ${newest.cluster_id}`, fix);
+  }
+  io.note(`reading ${manifest.id} (${Math.ceil(manifest.size / 1e6)} MB)`);
+  try {
+    await into.adopt(manifest, await backups.archive(manifest));
+  } catch (error) {
+    const older = listed[listed.indexOf(manifest) + 1];
+    throw kitError(
+      `${manifest.id} cannot be read: ${reasonOf(error)}`,
+      `Try again${older ? `, or add --snapshot ${older.id}` : ''}.`,
+    );
+  }
+  return { listed, manifest, archive: into.archiveOf(manifest.id) };
+}
+
+/** Returns the evidence that the environment is lost. */
+async function checkTarget({ io, options, target, extract }: Run, manifest: SnapshotManifest, archive: string) {
+  io.note('looking for the old store and the old nodes');
+  await HostShell.logInFirst([...target.servers, ...(target.operations ? [target.operations] : [])], target.project);
+  const members = (await membersIn(archive)).filter((address) => !options.lost.includes(address));
+  const { refusal, silent } = await findSurvivors({ ...target, members });
+  if (refusal) throw refusal;
+  assertRestorable(io, target, manifest, extract.entry.cluster);
+  return silent;
+}
+
+/** Closes the risk `backup-not-verified`, if there is a store. */
+async function recordDrill({ io, target }: Run, { verified }: ChosenShares): Promise<void> {
+  if (!verified) return;
+  await deployed(io.cwd, target.stack)
+    .then(({ environment, spec }) => recordSnapshotCheck(environment, spec, verified))
+    .catch(() => undefined);
+}

@@ -1,0 +1,125 @@
+// The changes of a restore from kits. Each can be repeated.
+import { createReadStream } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findPeerSeal, writePeerSeal } from '../../cluster/index.js';
+import { keepSealCredentials } from '../../custody/index.js';
+import { type EnvironmentPaths, environmentPaths, forgetLocations, openEnvironment } from '../../environment/index.js';
+import { type CommandIO, ignoreDotQuorate, interruptible } from '../../lib/index.js';
+import { adoptJob } from '../../operations/adopt/from-snapshot.js';
+import { runOperation } from '../../operations/job/run.js';
+import { type StoreExtract, writeExtract } from '../../operations/kits/extract.js';
+import { type Progress, restoreDirectory, STEPS, writeProgress } from '../../operations/kits/progress.js';
+import type { ChosenShares } from '../../operations/kits/verify.js';
+import { takeSnapshotJob } from '../../operations/snapshots/take.js';
+import { onCode, QuorateError, RESTORING, type SnapshotManifest } from '../../schema/index.js';
+import { SnapshotDir } from '../../snapshots/index.js';
+import { configurationStacks } from '../../terraform/configuration-stacks.js';
+import { stackDir } from '../../terraform/synthesis.js';
+import { deployed } from '../day-two.js';
+import { deployAsStep } from '../deploy.js';
+import type { Target } from './target.js';
+
+interface Keys extends ChosenShares {
+  readonly extract: StoreExtract;
+}
+
+export class Rebuild {
+  readonly paths: EnvironmentPaths;
+  readonly #dir: string;
+  readonly #snapshots: SnapshotDir;
+
+  constructor(
+    private readonly io: CommandIO,
+    private readonly target: Target,
+  ) {
+    this.paths = environmentPaths(target.project, target.name);
+    this.#dir = restoreDirectory(this.paths);
+    this.#snapshots = new SnapshotDir(join(this.#dir, 'snapshots'));
+  }
+
+  /** The restore's own copy of its snapshot. */
+  archiveOf({ id }: SnapshotManifest): string {
+    return this.#snapshots.archiveOf(id);
+  }
+
+  async begin(manifest: SnapshotManifest, archive: string, preserved: string): Promise<Progress> {
+    await rm(this.#dir, { recursive: true, force: true });
+    await this.#snapshots.adopt(manifest, createReadStream(archive));
+    ignoreDotQuorate(this.#dir);
+    return { schema: 1, next: 'store', manifest, preserved };
+  }
+
+  /** @throws QuorateError `QRT-NOT-REACHED` after a deploy has reported its failure */
+  async finish(from: Progress, keys: Keys): Promise<void> {
+    const steps = {
+      store: () => this.#createStore(keys),
+      machines: () => this.#createMachines(),
+      data: () => this.#restoreData(from.manifest, keys),
+      'set-up': () => this.#deploy({ isLast: true }),
+    };
+    for (const next of STEPS.slice(STEPS.indexOf(from.next))) {
+      await writeProgress(this.paths, { ...from, next });
+      this.io.note(`\nstep ${STEPS.indexOf(next) + 1} of ${STEPS.length}: ${next}`);
+      await steps[next]();
+    }
+    await rm(this.#dir, { recursive: true });
+  }
+
+  async #createStore({ extract, entry }: Keys): Promise<void> {
+    const { project, name, stack, credentialsId, credentials } = this.target;
+    const aside = `${this.paths.home}.before-restore-${Date.now()}`;
+    await rename(this.paths.home, aside).then(
+      () => this.io.note(`earlier files are now in ${aside}`),
+      onCode(undefined, 'ENOENT'),
+    );
+    const others = configurationStacks(project).flatMap((one) => (one.stateWith === name ? one.name : []));
+    await forgetLocations(project, [name, ...others]);
+    // Terraform would offer to migrate the lost state.
+    for (const one of [stack, ...others])
+      await rm(join(stackDir(project, one), '.terraform', 'terraform.tfstate'), { force: true });
+    const environment = openEnvironment(project, name);
+    await writeExtract(environment, extract, entry);
+    if (credentialsId && credentials) await keepSealCredentials(environment.working, credentialsId, credentials);
+  }
+
+  async #createMachines(): Promise<void> {
+    // The constructs read it during synthesis, in another process.
+    process.env[RESTORING] = this.target.name;
+    await this.#deploy({ isLast: false }).finally(() => delete process.env[RESTORING]);
+  }
+
+  async #restoreData(manifest: SnapshotManifest, { extract, shares, verified }: Keys): Promise<void> {
+    const { environment, spec } = await deployed(this.io.cwd, this.target.stack);
+    // So that the snapshots of the other master keys can still be restored.
+    const replaces = extract.fingerprints.filter((one) => one !== verified?.fingerprint);
+    const seal = await findPeerSeal(environment.store);
+    if (seal && replaces.length > 0) await writePeerSeal(environment.store, { ...seal, replaces });
+    await interruptible(async (signal) => {
+      const options = { signal, progress: this.io.note };
+      await runOperation(
+        environment,
+        spec,
+        'adopt',
+        adoptJob(this.archiveOf(manifest), async () => ({ shares })),
+        options,
+      );
+      await runOperation(
+        environment,
+        spec,
+        'snapshot',
+        takeSnapshotJob(`after the restore of ${manifest.id}`),
+        options,
+      );
+    });
+  }
+
+  async #deploy(options: { readonly isLast: boolean }): Promise<void> {
+    if (await deployAsStep(this.io, this.target.stack, options)) return;
+    throw new QuorateError(
+      'QRT-NOT-REACHED',
+      'the restore is not finished',
+      'Correct the cause above, and repeat the restore command, not the deploy.',
+    );
+  }
+}

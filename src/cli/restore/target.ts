@@ -1,0 +1,97 @@
+// What a restore from kits needs to know of the project.
+import { resolve } from 'node:path';
+import * as z from 'zod';
+import { HostShell } from '../../drivers/index.js';
+import { findProjectDir, originalName } from '../../environment/index.js';
+import { type CommandIO, isCi, textOf } from '../../lib/index.js';
+import { type Backups, inFile, inStorage, onBackupServer } from '../../operations/kits/backups.js';
+import { type KitDescription, kitError } from '../../operations/kits/format.js';
+import { readStack } from '../../operations/store/stack.js';
+import { BACKUP_KEY_PREFIX, engineRelease, type SnapshotManifest } from '../../schema/index.js';
+import { assertFits } from '../../snapshots/index.js';
+import { synthesise } from '../../terraform/synthesis.js';
+import { hostsIn, outsideHostsIn } from '../host-logins.js';
+import { readGiven } from './kit-files.js';
+
+const cluster = z.object({
+  name: z.string(),
+  engine: engineRelease,
+  seal: z.object({ type: z.string() }),
+  snapshots: z.object({ storage: z.object({ credentials_id: z.string().nullish() }).nullish() }).nullish(),
+});
+const declared = z.object({
+  resource: z.object({ quorate_cluster: z.object({ cluster }), quorate_preflight: z.unknown().optional() }),
+});
+
+export type Target = Awaited<ReturnType<typeof readTarget>>;
+
+/** Synthesizes the stack. @throws QuorateError of {@link synthesise}; `QRT-KIT` */
+export async function readTarget(io: CommandIO, stack: string, credentialsFile: string | undefined) {
+  io.note(`reading the stack ${stack}`);
+  const { configuration, state } = readStack(await synthesise(io.cwd, stack, io));
+  const resource = declared.safeParse(configuration).data?.resource;
+  if (!resource) throw kitError(`the stack ${stack} has no HaCluster`, 'Use the project of the lost cluster.');
+  const id = resource.quorate_cluster.cluster.snapshots?.storage?.credentials_id ?? undefined;
+  return {
+    stack,
+    project: findProjectDir(io.cwd),
+    name: originalName(io.cwd, stack),
+    cluster: resource.quorate_cluster.cluster,
+    servers: hostsIn(configuration),
+    ...outsideHostsIn(configuration),
+    /** Whether Terraform's state, or a cloud's resources, may have outlived the store. */
+    hasOwnState: state === 'remote' || resource.quorate_preflight !== undefined,
+    /** Of the storage for snapshots, unless a deploy generates them. */
+    credentialsId: id?.startsWith(BACKUP_KEY_PREFIX) ? undefined : id,
+    /** Secret. */
+    credentials: credentialsFile === undefined ? undefined : textOf(await readGiven(io, credentialsFile)).trimEnd(),
+  };
+}
+
+/** @param snapshot as the user gave it. @throws QuorateError `QRT-KIT` */
+export async function backupsOf(
+  { cwd }: CommandIO,
+  target: Target,
+  kit: KitDescription,
+  snapshot: string,
+): Promise<Backups> {
+  const { backup, project, credentials } = target;
+  if (snapshot.endsWith('.snap')) return inFile(resolve(cwd, snapshot));
+  if (backup) {
+    await HostShell.logInFirst([backup], project);
+    return onBackupServer(backup, project, kit);
+  }
+  if (kit.backups === null || kit.backups.credentials_id?.startsWith(BACKUP_KEY_PREFIX))
+    throw kitError('the stack has no backupServer, and the kits name no other storage', 'Add --snapshot FILE.snap.');
+  if (kit.backups.credentials_id !== undefined && credentials === undefined) throw noCredentials();
+  return inStorage(kit.backups, kit.cluster_id, credentials);
+}
+
+/** @param clusterName as the kits have it. @throws QuorateError unless this stack can continue with the snapshot */
+export function assertRestorable(io: CommandIO, target: Target, manifest: SnapshotManifest, clusterName: string): void {
+  const { cluster, hasOwnState, credentialsId, credentials } = target;
+  if (hasOwnState) {
+    throw kitError(
+      'the stack has a remote backend or a cloud account, which this command cannot rebuild',
+      'Unpack the kits, and follow node_modules/quorate/docs/guides/restore.md#without-the-store-or-after-a-destroy.',
+    );
+  }
+  if (isCi(io)) throw kitError('the store is rebuilt on this computer, and CI is set', 'Restore from a workstation.');
+  if (cluster.name !== clusterName)
+    throw kitError(`the stack calls its cluster ${cluster.name}`, `Give the HaCluster the id ${clusterName} again.`);
+  const { type } = manifest.seal;
+  if (type !== 'shamir' && type !== cluster.seal.type)
+    throw kitError(
+      `the snapshot has the seal ${type}, and the stack ${cluster.seal.type}`,
+      "Specify the snapshot's seal.",
+    );
+  if (credentialsId !== undefined && credentials === undefined) throw noCredentials();
+  assertFits(manifest, { ...manifest, engine: cluster.engine });
+}
+
+function noCredentials() {
+  return kitError(
+    'the storage of the backups needs credentials, and a kit has none',
+    'Create new ones at the storage, and add --backup-credentials-file FILE.',
+  );
+}

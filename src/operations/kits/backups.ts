@@ -1,0 +1,95 @@
+// Reads a cluster's backups without its store.
+import { createReadStream } from 'node:fs';
+import { Readable } from 'node:stream';
+import { HostShell } from '../../drivers/index.js';
+import { STORAGE_TOKENS } from '../../environment/index.js';
+import { quotedWord, sha256Of, tryParseJson } from '../../lib/index.js';
+import { type Host, type SnapshotManifest, type SnapshotStorage, snapshotManifest } from '../../schema/index.js';
+import { allCopies, newestFirst, ObjectCopies } from '../../snapshots/index.js';
+import { manifestOf } from '../adopt/snapshot-file.js';
+import { copiesDirectory } from '../set-up/backup-server.js';
+import { type KitDescription, kitError } from './format.js';
+
+export interface Backups {
+  readonly location: string;
+  /** Newest first. */
+  list(): Promise<readonly SnapshotManifest[]>;
+  archive(manifest: SnapshotManifest): Promise<Readable>;
+  /**
+   * Keeps what a restore begins with out of reach of the restored cluster's retention, and returns where. Can be repeated.
+   *
+   * @param file the downloaded archive
+   */
+  preserve(manifest: SnapshotManifest, file: string): Promise<string>;
+  close?(): Promise<void>;
+}
+
+const PRESERVED = 'before-restore';
+const PIECE_BYTES = 16 * 1024 ** 2;
+const MANIFEST_BYTES = 64 * 1024;
+
+/** The stack's `backupServer`, with the operator's own login. */
+export function onBackupServer(host: Host, project: string, { environment, cluster_id }: KitDescription): Backups {
+  const dir = `${copiesDirectory(environment)}/${cluster_id}`;
+  const run = (what: string, script: string) =>
+    HostShell.on(host, { project, patient: true }, (shell) => shell.run(what, script));
+  async function* pieces({ kind, id, size }: SnapshotManifest) {
+    for (let piece = 0; piece * PIECE_BYTES < size; piece += 1) {
+      const read = `dd if=${quotedWord(`${dir}/${kind}/${id}.snap`)} bs=${PIECE_BYTES} skip=${piece} count=1 iflag=fullblock,nofollow status=none`;
+      yield Buffer.from(await run('read the backup', `${read} | base64`), 'base64');
+    }
+  }
+  return {
+    location: `${host.address}:${dir}`,
+    list: async () => {
+      const script = `for file in ${dir}/*/*.json; do [ ! -f "$file" ] || head -c ${MANIFEST_BYTES} "$file" | tr -d '\\n'; echo; done`;
+      const lines = (await run('list the backups', script)).split('\n');
+      return newestFirst(lines.flatMap((line) => snapshotManifest.safeParse(tryParseJson(line)).data ?? []));
+    },
+    archive: async (manifest) => Readable.from(pieces(manifest)),
+    preserve: async ({ id }) => {
+      const to = `${copiesDirectory(environment)}-${PRESERVED}-${id}`;
+      // Hard links take no space. They fail if the copies have a disk of their own.
+      const script = `[ ! -d ${to} ] || exit 0
+rm -rf ${to}.new; mkdir -m 700 ${to}.new
+cp -al ${dir} ${to}.new 2> /dev/null || cp -a ${dir} ${to}.new
+mv ${to}.new ${to}; sync -f ${to}`;
+      await run('preserve the backups', script);
+      return `${host.address}:${to}`;
+    },
+  };
+}
+
+/** The destination of `copyTo`. @param given its credentials, if the stack names any */
+export function inStorage(storage: SnapshotStorage, cluster: string, given: string | undefined): Backups {
+  const credentials = storage.service ? STORAGE_TOKENS[storage.service] : async () => given ?? '';
+  const copies = new ObjectCopies(storage, cluster, { credentials });
+  return {
+    location: copies.location,
+    list: () => allCopies(copies),
+    archive: (manifest) => copies.archive(manifest),
+    preserve: async (manifest, file) => {
+      const kept = new ObjectCopies(storage, `${cluster}-${PRESERVED}`, { credentials });
+      await kept.put(manifest, file).finally(() => kept.close());
+      return kept.location;
+    },
+    close: () => copies.close(),
+  };
+}
+
+/** A file of `quorate snapshot pull`. */
+export function inFile(path: string): Backups {
+  return {
+    location: path,
+    list: async () => {
+      const manifest = await manifestOf(path, await sha256Of(path).catch(() => ''));
+      if (manifest) return [manifest];
+      throw kitError(
+        `${path} is missing or damaged, or its manifest is not next to it`,
+        'Keep ID.snap and ID.json in one directory.',
+      );
+    },
+    archive: async () => createReadStream(path),
+    preserve: async () => path,
+  };
+}

@@ -1,0 +1,122 @@
+// The rotations after somebody has left, each of which another command also offers alone.
+import { type ClusterSpec, confirmedKeys } from '../../cluster/index.js';
+import { FileSigner, SealedStore } from '../../custody/index.js';
+import { type Environment, enrolSealServer, publishAuthorities } from '../../environment/index.js';
+import { deployCommand, hasPortBlock } from '../../schema/index.js';
+import { readRollover, rolloverJob } from '../certificates/rollover.js';
+import type { Preparation } from '../job/job.js';
+import { runOperation } from '../job/run.js';
+import { rekeyJob } from '../keys/rekey.js';
+import { type KeptShares, readKeys } from '../keys/report.js';
+import { operatorKeyJob } from '../keys/rotate-operator-key.js';
+import { enterEarlyJob, masterKeyJob, rotateRootJob } from '../keys/rotate-root.js';
+import { verifySharesJob } from '../keys/verify.js';
+import { missingEdits, type Offboarding, STEPS, writeOffboarding } from './record.js';
+
+export interface OffboardingContext {
+  readonly environment: Environment;
+  readonly spec: ClusterSpec;
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+  /** Whether the operator has confirmed that clients trust the new CA. */
+  readonly clientsReady: boolean;
+  /** The caller's share of a set; null if a lab's key decrypts all, and undefined if the caller has none. */
+  readonly shareOf: (set: KeptShares, which: 'in force' | 'pending') => Promise<string | null | undefined>;
+}
+
+/** What people have to do before a step can end. */
+type Tasks = readonly string[];
+
+/** Runs the steps up to the kits, or up to one that waits for people. @throws QuorateError of any rotation */
+export async function rotateAfter(context: OffboardingContext, record: Offboarding): Promise<Tasks> {
+  const { environment, spec } = context;
+  const { store } = environment;
+  const when = async (isDue: boolean, kind: string, job: Preparation<unknown>) => {
+    if (isDue) await run(context, kind, job);
+    return [];
+  };
+  const rollover = rolloverJob({
+    certifyOthers: () => enrolSealServer(environment),
+    publish: async () => void (await publishAuthorities(environment)),
+  });
+  const hasCaKeys = environment.signer instanceof FileSigner;
+  // Nodes on a server's own address are reached with each operator's login.
+  const hasSshKey = !Object.values(spec.members).some(({ address }) => hasPortBlock(address));
+  const steps = {
+    ssh: () => when(hasSshKey, 'keys-ssh', operatorKeyJob(environment)),
+    'new-cas': async () =>
+      when(hasCaKeys && ((await readRollover(store))?.state ?? 'trusting') === 'trusting', 'certs-rollover', rollover),
+    stack: () => preparations(context, record),
+    'old-cas': async () => when((await readRollover(store)) !== undefined, 'certs-rollover', rollover),
+    seal: () => when(spec.seal.type === 'peers', 'keys-rotate-seal', masterKeyJob),
+    shares: () => holdersTurn(context, record),
+    kits: async () => [],
+  };
+  for (const next of STEPS.slice(STEPS.indexOf(record.next))) {
+    await writeOffboarding(store, { ...record, next });
+    const tasks = await steps[next]();
+    if (tasks.length > 0) return tasks;
+  }
+  return [];
+}
+
+function run<R>(context: OffboardingContext, kind: string, job: Preparation<R>): Promise<R> {
+  return runOperation(context.environment, context.spec, kind, job, context);
+}
+
+async function preparations(
+  { environment, spec, clientsReady }: OffboardingContext,
+  record: Offboarding,
+): Promise<Tasks> {
+  const edits = missingEdits(record, spec);
+  const isRolling = (await readRollover(environment.store))?.state === 'trusted';
+  // No client can have a CA that this very run has made.
+  const needsClients = isRolling && !(clientsReady && record.next === 'stack');
+  if (edits.length === 0 && !needsClients) return [];
+  return [
+    ...edits,
+    ...(edits.length > 0 ? [`Deploy that: \`${deployCommand(environment.name)}\`.`] : []),
+    ...(needsClients
+      ? [`Give all clients ${await publishAuthorities(environment)}, which has the old and the new CA.`]
+      : []),
+    `Then repeat this command${isRolling ? ' with --clients-ready' : ''}.`,
+  ];
+}
+
+/** In the first round, holders give their old shares for a rekey. In the second, their new ones replace the root key. */
+async function holdersTurn(context: OffboardingContext, record: Offboarding): Promise<Tasks> {
+  const { environment, spec, shareOf } = context;
+  const edits = missingEdits(record, spec);
+  if (edits.length > 0) return [...edits, 'Deploy that, and repeat this command.'];
+  const entry = await confirmedKeys({ sealed: new SealedStore(environment.store, spec.name) }, spec);
+  const isVerifying = (await readKeys(environment, spec))?.awaits_proof === true;
+  const pending = isVerifying ? entry.pending : null;
+  const isRekeyed = entry.generation !== record.generation;
+  // With the Shamir seal, only another rekey repeats an interrupted rotation.
+  const round = pending || (isRekeyed && entry.kind === 'recovery') ? 2 : 1;
+  const waits = (turn?: { readonly given: number; readonly required: number }) => [
+    `Round ${round} of 2${turn ? ` has ${turn.given} of ${turn.required} shares` : ' needs shares, and no key here opens one'}. Another share holder runs this command.`,
+  ];
+  const share = await shareOf(pending ?? entry, pending ? 'pending' : 'in force');
+  if (share === undefined) return waits();
+  if (round === 1) {
+    const turn = await run(context, 'keys-rekey', rekeyJob(share));
+    return turn.made ? await holdersTurn(context, record) : waits(turn);
+  }
+  if (pending && entry.kind === 'recovery') {
+    const turn = await run(context, 'keys-verify', verifySharesJob(share));
+    if (!turn.proven && share !== null) {
+      await run(context, 'keys-rotate-root', enterEarlyJob(share, turn.given === 1));
+      return waits(turn);
+    }
+  }
+  const turn = await run(context, 'keys-rotate-root', rotateRootJob(share, true));
+  if (turn.rotated === null) return waits(turn);
+  const { taken_meanwhile: meanwhile } = turn.rotated;
+  if (meanwhile.length > 0) {
+    context.progress(
+      `Warning: with the old keys, a snapshot taken during the rotation reveals the new ones: ${meanwhile.join(', ')}. Keep it from ${record.person}, or run \`npx quorate keys rotate ${environment.name} --root\` between two scheduled snapshots.`,
+    );
+  }
+  return [];
+}
