@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { CHECKOUT } from '../../support/package/project.js';
 import { COPIES, SERVICE, SHARED } from '../../support/platforms/hosts/set-up.js';
 import { URL_SECRET } from '../../support/webhook.js';
-import type { Scenario } from './scenario.js';
+import { deployResult, type Scenario } from './scenario.js';
 
 const SSH = '-o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR';
 
@@ -55,7 +55,7 @@ export function setUp(scenario: Scenario): void {
     expect(seen).toMatch(/\/\.\.\n\/\.\.\/snapshots\nsftp> .*not found.*sftp connections only/s);
   });
 
-  test('a colleague needs a clone and access, also for plain cdktf', async () => {
+  test('a colleague needs a clone and access', async () => {
     const { team } = scenario;
     await team.hire(scenario.backup);
     const { colleague } = team;
@@ -65,7 +65,14 @@ export function setUp(scenario: Scenario): void {
       'gpasswd --add colleague quorate-store-prod; setpriv --reuid=colleague sh -c "kill -KILL -1"',
     );
     expect(refused.exitCode).toBe(2);
-    const { exitCode, text } = await colleague.run(join(CHECKOUT, 'node_modules/.bin/cdktf'), ['deploy', 'prod']);
+    expect(await deployResult(team, colleague)).toBe('nothing');
+  });
+
+  test('plain cdktf works with the shared state', async () => {
+    const { exitCode, text } = await scenario.team.lab.run(join(CHECKOUT, 'node_modules/.bin/cdktf'), [
+      'deploy',
+      'prod',
+    ]);
     expect([exitCode, text]).toEqual([0, expect.stringContaining('No changes.')]);
     expect(text).not.toContain('QRT-SET-UP');
   });

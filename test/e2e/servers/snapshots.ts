@@ -18,7 +18,7 @@ export function snapshots(scenario: Scenario): void {
     const { team } = scenario;
     const status = await team.lab.status();
     scenario.formerLeader = team.servers.find((server) => nodeOn(status, server).id === status.leader) as Server;
-    const manual = (await snapshotsOf(team)).find(({ kind }) => kind === 'manual');
+    const manual = (await snapshotsOf(team)).findLast(({ kind }) => kind === 'manual');
     scenario.oldest = await backdate(team, scenario.formerLeader, manual?.id ?? '');
     await expectReplicated(team);
     expect((await snapshotsOf(team))[0]?.id).toBe(scenario.oldest);

@@ -103,6 +103,30 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     expect(imported?.people).toContain('secret/data/app/*');
   });
 
+  test('imports its objects after the loss of its state, and removes an administrator who is no longer listed', async () => {
+    const keysAt = async (path: string) => {
+      const reply = await fetch(`http://${ADDRESS}/v1/${path}?list=true`, { headers: { 'x-vault-token': 'root' } });
+      return ((await reply.json()) as Json).data.keys;
+    };
+    const issuers = await keysAt('pki/issuers');
+    await request('POST', 'auth/userpass/users/alice/password', { password: 'her own password' });
+    await request('POST', 'auth/userpass/users/stranger', { password: 'no administrator' });
+    await request('POST', 'auth/approle/role/app', { secret_id_ttl: 777 });
+    rmSync(join(lab.dir, '.quorate/prod/prod-config.tfstate'));
+    try {
+      const { exitCode, text } = await deploy(mainWith().replace(", 'bob'", ''));
+      expect(exitCode, text).toBe(0);
+      expect(text).toMatch(
+        /administrator\["bob"\] \(no longer listed.*administrator bob removed.*777.*: 0 created, 1 changed, 3 destroyed/s,
+      );
+      expect(await keysAt('auth/userpass/users')).toEqual(['alice', 'stranger']);
+      expect(await keysAt('pki/issuers')).toEqual(issuers);
+      await request('POST', 'auth/userpass/login/alice', { password: 'her own password' });
+    } finally {
+      expect.soft((await deploy(mainWith())).text).toContain(': 3 created, 0 changed, 0 destroyed');
+    }
+  }, 300_000);
+
   test('has only resources whose every argument has a meaning', async () => {
     const { stdout } = await lab.run('terraform', ['providers', 'schema', '-json'], { cwd: dir });
     const schemas = Object.values<Json>(JSON.parse(stdout).provider_schemas)[0].resource_schemas;

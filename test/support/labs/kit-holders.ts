@@ -1,0 +1,57 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { Lab, RunOptions } from './lab.js';
+import { person } from './people.js';
+
+/** Share holders with key files. Their directory outlives every project. */
+export class KitHolders {
+  private constructor(readonly dir: string) {}
+
+  /** Writes `NAME.key`, and `public/NAME.asc`. */
+  static async create(dir: string, names: readonly string[]): Promise<KitHolders> {
+    mkdirSync(join(dir, 'public'), { recursive: true });
+    for (const name of names) {
+      const { armored, pair } = await person(name);
+      writeFileSync(join(dir, 'public', `${name}.asc`), armored);
+      writeFileSync(join(dir, `${name}.key`), pair.private);
+    }
+    return new KitHolders(dir);
+  }
+
+  key(name: string): string {
+    return join(this.dir, `${name}.key`);
+  }
+
+  /** The kit of this holder in an export. */
+  kit(dir: string, name: string): string {
+    const found = readdirSync(dir).filter((file) => file.startsWith('kit-') && file.includes(`-${name}-`));
+    expect(found).toHaveLength(1);
+    return join(dir, found.join());
+  }
+
+  /** The options with which these holders open their kits. */
+  options(dir: string, ...names: string[]): string[] {
+    return ['--kit', ...names.map((name) => this.kit(dir, name)), '--key', ...names.map((name) => this.key(name))];
+  }
+
+  /** Runs a script whose gpg has only this holder's key. */
+  withGpg(name: string, script: string, ...args: string[]): string {
+    const prepared = `export GNUPGHOME=$(mktemp -d); trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
+gpg --quiet --import '${this.key(name)}'\n${script}`;
+    return execFileSync('sh', ['-ec', prepared, 'sh', ...args], { encoding: 'utf8', stdio: 'pipe' });
+  }
+}
+
+/** Runs Quorate, expects this exit code, and returns all its output. */
+export async function exitsWith(
+  code: number,
+  lab: Lab,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<string> {
+  const { exitCode, text } = await lab.quorate(args, options);
+  expect(exitCode, text).toBe(code);
+  return text;
+}
