@@ -1,12 +1,11 @@
 import { lookup } from 'node:dns/promises';
-import { get } from 'node:http';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connectDirectly } from '../channel/index.js';
 import { type ClusterAccess, type ClusterSpec, type Observation, virtualIpOf } from '../cluster/index.js';
 import { namesCertificate } from '../custody/index.js';
 import type { Dial } from '../engine/index.js';
-import { waitUntil } from '../lib/index.js';
+import { httpRequest, waitUntil } from '../lib/index.js';
 import type { PlatformClient } from '../platforms/index.js';
 import { hasPortBlock, ipOf, OPERATOR_PORT, PORTS, QuorateError, reasonOf, slownessOf } from '../schema/index.js';
 import type { Environment } from './environment.js';
@@ -103,11 +102,20 @@ async function serverWithoutLogin(spec: EntrySpec): Promise<Entry | undefined> {
 
 const READY_MS = 1_000;
 
-function isReady(host: string): Promise<boolean> {
-  const request = { host, port: PORTS.probe, path: '/ready', agent: false, signal: AbortSignal.timeout(READY_MS) };
-  return new Promise((resolve) => {
-    get(request, (response) => resolve(response.destroy().statusCode === 200)).on('error', () => resolve(false));
-  });
+const isReady = async (host: string) => (await readinessOf(host, READY_MS)) === 200;
+
+/** The status of a node's health check, as a load balancer sees it: 200 or 503; undefined without an answer. */
+export async function readinessOf(host: string, timeoutMs: number): Promise<number | undefined> {
+  const request = {
+    protocol: 'https:',
+    host,
+    port: PORTS.probe,
+    path: '/ready',
+    rejectUnauthorized: false,
+    agent: false,
+  };
+  const answer = await httpRequest({ ...request, signal: AbortSignal.timeout(timeoutMs) }).catch(() => undefined);
+  return answer?.destroy().statusCode;
 }
 
 /** Where a name leads from here; empty when nobody here knows it. */

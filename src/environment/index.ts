@@ -1,6 +1,6 @@
 export { observeCluster, observeWithSettings, withCluster } from './cluster-access.js';
 export { clusterPlatform, drain } from './cluster-platform.js';
-export { connectToCluster, type Entry, entryOf, namedEntryOf, untilVirtualIpIsHeld } from './endpoint.js';
+export { connectToCluster, type Entry, entryOf, namedEntryOf, readinessOf, untilVirtualIpIsHeld } from './endpoint.js';
 export { type EngineBinary, engineBinary } from './engine-binary.js';
 export { enrol } from './enroll.js';
 export { type Environment, openEnvironment } from './environment.js';

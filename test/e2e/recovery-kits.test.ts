@@ -57,7 +57,14 @@ describe('recovery kits of three holders, two of whom are needed', { timeout }, 
     const clone = join(lab.dir, 'clone');
     for (const file of ['cdktf.json', 'main.ts', 'holders'])
       cpSync(join(lab.dir, file), join(clone, file), { recursive: true });
-    expect(await exitsWith(1, lab, both, { cwd: clone })).toMatch(/QRT-STILL-EXISTS: .* there is a node on 127\./);
+    expect(
+      await exitsWith(
+        1,
+        lab,
+        both.filter((word) => word !== '--yes'),
+        { cwd: clone },
+      ),
+    ).toMatch(/QRT-STILL-EXISTS: .* there is a node on 127\./);
     expect(existsSync(join(clone, '.quorate', name))).toBe(false);
   });
 

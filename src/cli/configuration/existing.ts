@@ -1,7 +1,7 @@
 // Finds what a configuration stack has created in its cluster, and its state has lost. Changes nothing.
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
-import type { EngineClient } from '../../engine/index.js';
+import { type EngineClient, EngineError } from '../../engine/index.js';
 import { mapLimited } from '../../lib/index.js';
 import { ADMINISTRATORS } from '../../schema/index.js';
 import type { StateObject } from '../../terraform/add-to-state.js';
@@ -12,6 +12,11 @@ type Values = Readonly<Record<string, unknown>>;
 type Finder = (client: EngineClient, planned: StateObject) => Promise<Values | undefined>;
 
 const text = (value: unknown) => String(value).replace(/^\/|\/$/g, '');
+
+function unlessUnmounted(error: unknown): undefined {
+  if (error instanceof EngineError && error.status === 404) return undefined;
+  throw error;
+}
 
 /** For a type whose ID is its path in the API. `{name}` stands for an attribute. */
 function atPath(pattern: string): Finder {
@@ -87,7 +92,7 @@ export function isFindable({ type, name, attributes }: StateObject): boolean {
 /** Those of these planned objects that exist, other than identities. */
 export async function existingObjects(client: EngineClient, planned: readonly StateObject[]): Promise<StateObject[]> {
   const found = await mapLimited(planned.filter(isFindable), async (object) => {
-    const identity = await FINDERS[object.type]?.(client, object);
+    const identity = await FINDERS[object.type]?.(client, object).catch(unlessUnmounted);
     return identity ? { ...object, attributes: { ...object.attributes, ...identity } } : [];
   });
   return found.flat();
@@ -95,7 +100,7 @@ export async function existingObjects(client: EngineClient, planned: readonly St
 
 /** The objects of all administrators that look as `Administrators` creates them, whether or not they are listed. */
 export async function existingAdministrators(client: EngineClient): Promise<StateObject[]> {
-  const users = await client.list(`auth/${ADMINISTRATORS.mount}/users`);
+  const users = (await client.list(`auth/${ADMINISTRATORS.mount}/users`).catch(unlessUnmounted)) ?? [];
   const groups = (await client.list('identity/group/name')).filter((name) => GROUP_NAME.test(name));
   return [
     ...(await mapLimited(users, (name) => administratorNamed(client, name))).flatMap((one) =>

@@ -7,8 +7,8 @@ import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { HostShell } from '../../drivers/index.js';
-import { openEnvironment } from '../../environment/index.js';
-import { httpRequest, quotedWord } from '../../lib/index.js';
+import { openEnvironment, readinessOf } from '../../environment/index.js';
+import { quotedWord } from '../../lib/index.js';
 import { deployCommand, type Host, PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { findNodes } from '../adopt/lost-store/nodes.js';
 import { layoutOf } from '../set-up/service-layout.js';
@@ -100,21 +100,8 @@ async function survivingNodes({ project, name, servers, members }: Search): Prom
   const found = await Promise.all([
     ...servers.map(ask),
     ...(like ? members.map((address) => ask({ ...like, address, host_key: null }).catch(() => [])) : []),
-    ...members.map(async (host) => ((await hasAgent(host)) ? [host] : [])),
+    // An agent answers even if its engine is sealed or stopped.
+    ...members.map(async (host) => ((await readinessOf(host, ANSWER_S * 1_000)) ? [host] : [])),
   ]);
   return [...new Set(found.flat())].sort();
-}
-
-/** An agent answers even if its engine is sealed or stopped. */
-async function hasAgent(host: string): Promise<boolean> {
-  const signal = AbortSignal.timeout(ANSWER_S * 1_000);
-  const answer = await httpRequest({
-    protocol: 'http:',
-    host,
-    port: PORTS.probe,
-    path: '/ready',
-    agent: false,
-    signal,
-  }).catch(() => null);
-  return [200, 503].includes(answer?.destroy().statusCode ?? 0);
 }

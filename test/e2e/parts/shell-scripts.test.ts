@@ -2,6 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { SystemSsh } from '../../../src/channel/index.js';
+import { checkOutsideHosts } from '../../../src/cli/doctor/hosts.js';
 import { inspectServers } from '../../../src/cli/init/servers.js';
 import { EarlyUpload } from '../../../src/drivers/hosted/early-upload.js';
 import { firewallCommands, rejectedRedirect } from '../../../src/drivers/hosted/firewall/commands.js';
@@ -36,6 +37,8 @@ import { connectFrom } from '../../../src/operations/adopt/installation/client.j
 import { readFiles, readProcess } from '../../../src/operations/adopt/installation/process.js';
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
+import { onBackupServer } from '../../../src/operations/kits/backups.js';
+import { findSurvivors } from '../../../src/operations/kits/survivors.js';
 import {
   hasBackupAccount,
   installBackupAccount,
@@ -239,6 +242,14 @@ async function setUpProduction(): Promise<void> {
   const answers = { 'ssh-keygen -y': `ssh-ed25519 ${'A'.repeat(68)}\n${IP}`, uname: 'x86_64', 'systemd-run': 'passed' };
   connection.answer = (script) => Object.entries(answers).find(([word]) => script.includes(word))?.[1] ?? '';
   await installBackupAccount(context, backup);
+  const backups = onBackupServer(HOST, project, partial({ environment: 'prod', cluster_id: 'c' }));
+  const manifest = partial({ id: 'id', kind: 'manual', size: 1 });
+  const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
+  await settle(
+    ...[backups.list(), backups.preserve(manifest, PATH), (await backups.archive(manifest)).toArray()],
+    findSurvivors({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'] }),
+    checkOutsideHosts(partial({ configuration, project })),
+  );
   await settle(
     ...[hasBackupAccount, removeBackupAccount].map((call) => call(context, backup)),
     ...[installService, startService, hasService].map((call) => call(context, service)),

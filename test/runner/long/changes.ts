@@ -23,7 +23,8 @@ export const USED_BY: readonly (readonly [paths: RegExp, shards: string])[] = [
   [/^src\/operations\/adopt\/(in-place|preflight)\//, 'adoption aws-guides in-place installations lost-servers manual'],
   [/^src\/operations\/compact\//, 'large manual openbao-repairs'],
   [/^src\/operations\/rehearse\//, 'adoption manual rehearse restores'],
-  [/^src\/operations\/set-up\//, 'set-up'],
+  [/^src\/operations\/set-up\//, 'set-up kits'],
+  [/^src\/operations\/(kits|offboard)\//, 'kits'],
 ];
 
 /** Those of the changed files that can affect the suite. Paths are relative to the project. */

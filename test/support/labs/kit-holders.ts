@@ -39,7 +39,7 @@ export class KitHolders {
   /** Runs a script whose gpg has only this holder's key. */
   withGpg(name: string, script: string, ...args: string[]): string {
     const prepared = `export GNUPGHOME=$(mktemp -d); trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
-gpg --quiet --import '${this.key(name)}'\n${script}`;
+gpg --batch --quiet --import '${this.key(name)}'\n${script}`;
     return execFileSync('sh', ['-ec', prepared, 'sh', ...args], { encoding: 'utf8', stdio: 'pipe' });
   }
 }

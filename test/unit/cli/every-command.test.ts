@@ -72,6 +72,7 @@ const READING = [
 const APART: Readonly<Record<string, string>> = {
   watch: 'follows the journal, and what it prints are its lines',
   'lab exercise': 'is made of the other commands, each with a lock and a journal of its own',
+  'keys offboard': 'is made of other rotations, each with a lock and a journal of its own',
   completion: 'prints what a shell evaluates',
   login: 'prints a token and nothing else',
   'keys decrypt': 'prints only a share, for a pipe',

@@ -58,7 +58,12 @@ describe.runIf(HAS_ROOT_SSHD)('store and state on a server', () => {
     first.go();
     expect((await apply).all).toContain('QRT-STATE-UNSENT');
     await station.write('.ssh/config');
-    await storeServer(station, 'ops');
+    const { target } = await storeServer(station, 'ops');
+    // known_hosts has the new key, but the move has pinned the old one.
+    expect((await first.terraform('plan')).all).toMatch(/host key/);
+    const bodyOf = (key: string) => key.trim().split(' ')[1] ?? '';
+    for (const file of [first, second].map((clone) => join(clone.dir, 'cdktf.json')))
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(bodyOf(sshd.target.hostKey), bodyOf(target.hostKey)));
     expect((await first.terraform('plan', '-detailed-exitcode')).all).toMatch(/sent the Terraform state.*No changes/s);
     expect((await second.terraform('state', 'list')).stdout).toBe('terraform_data.first\nterraform_data.second');
     expect(readFileSync(join(first.dir, '.terraform/terraform.tfstate'), 'utf8')).toContain('"password": null');
