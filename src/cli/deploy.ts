@@ -174,7 +174,7 @@ async function planAndApply(
   try {
     // Terraform cannot apply a plan that has errors. They have been shown already.
     if (plan.complaint !== null) return await end('failed');
-    const lost = options.destroy || options.hasImported ? null : await lostObjects(io, plan);
+    const lost = options.destroy || options.hasImported ? null : await lostObjects(io, plan, asks);
     if (lost) {
       io.note(lost.text);
       if (approved)
@@ -228,9 +228,13 @@ async function isAccepted({ note }: CommandIO, question: string): Promise<boolea
   return false;
 }
 
-async function lostObjects(io: CommandIO, plan: StackPlan) {
+async function lostObjects(io: CommandIO, plan: StackPlan, asks: boolean) {
   if (!readFileSync(plan.configurationFile, 'utf8').includes('"quorate_environment"')) return null;
-  return await (await import('./configuration/lost-objects.js')).findLostObjects(io, plan);
+  return await (await import('./configuration/lost-objects.js')).findLostObjects(
+    io,
+    plan,
+    asks ? 'terminal' : 'option',
+  );
 }
 
 /** What follows the apply, if the store is not on the stack's operations host yet. */

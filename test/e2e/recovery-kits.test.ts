@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { exitsWith, KitHolders } from '../support/labs/kit-holders.js';
@@ -7,14 +7,6 @@ import { Lab } from '../support/labs/lab.js';
 
 const timeout = 600_000;
 const name = `kits-${randomUUID().slice(0, 6)}`;
-const MAIN = `import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Custody, Engine, HaCluster, Platform, Seal, shareHolders } from 'quorate';
-const app = new App();
-const stack = new TerraformStack(app, '${name}');
-new LocalBackend(stack, { path: '../../../.quorate/${name}/terraform.tfstate' });
-const custody = Custody.pgp({ recipients: shareHolders('holders'), threshold: 2 });
-new HaCluster(stack, 'vault', { engine: Engine.openbao('2.7.2'), seal: Seal.peers(), platform: Platform.local(), nodes: 1, custody, deletionProtection: false });
-app.synth();`;
 
 describe('recovery kits of three holders, two of whom are needed', { timeout }, () => {
   let lab: Lab;
@@ -31,9 +23,7 @@ describe('recovery kits of three holders, two of whom are needed', { timeout }, 
     lab = Lab.installed(name);
     holders = await KitHolders.create(join(lab.home, 'people'), ['alice', 'bob', 'carol']);
     kits = join(holders.dir, 'kits');
-    cpSync(join(holders.dir, 'public'), join(lab.dir, 'holders'), { recursive: true });
-    writeFileSync(join(lab.dir, 'cdktf.json'), '{ "app": "node --import tsx main.ts" }');
-    writeFileSync(join(lab.dir, 'main.ts'), MAIN);
+    holders.writeProject(lab, "Engine.openbao('2.7.2')", 'Seal.peers()');
     await lab.deploy();
     await run(0, 'keys', 'export', name, '--to', kits);
     await run(0, 'snapshot', 'take', name);

@@ -124,12 +124,12 @@ function objectsOfUser({ id, name: index, alias }: Administrator): StateObject[]
     disable_delete: false,
   };
   return [
-    { type: 'vault_identity_entity', name, index, attributes: { id } },
+    { type: 'vault_identity_entity', name, index, attributes: { id, name: index, policies: [ADMINISTRATORS.policy] } },
     {
       type: 'vault_identity_entity_alias',
       name,
       index,
-      attributes: { id: alias },
+      attributes: { id: alias, name: index, canonical_id: id },
       dependencies: [`vault_identity_entity.${name}`],
     },
     {

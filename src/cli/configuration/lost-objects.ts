@@ -1,10 +1,10 @@
 // A configuration stack whose state is lost or outdated takes its objects back, before its changes are reviewed.
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { type EngineClient, EngineError } from '../../engine/index.js';
+import type { EngineClient } from '../../engine/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { planMaskOf } from '../../review/index.js';
-import { ADMINISTRATORS } from '../../schema/index.js';
+import { ADMINISTRATORS, reasonOf } from '../../schema/index.js';
 import { addressOf, addToState, type StateObject } from '../../terraform/add-to-state.js';
 import { configurationStackOf } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
@@ -36,14 +36,15 @@ export interface LostObjects {
   readonly import: () => Promise<void>;
 }
 
+/** Who accepts an import. The plan of a bootstrap has only the listed administrators. */
+type Approval = 'terminal' | 'option' | 'bootstrap';
+
 type Context = Pick<CommandIO, 'cwd' | 'env' | 'note'>;
 
 /**
  * Null for any other stack, if nothing is lost, and in a cluster that shows no sign of an earlier deploy of this stack.
- *
- * @param isTargeted the plan has only the listed administrators, and nobody reviews it
  */
-export async function findLostObjects(io: Context, plan: StackPlan, isTargeted = false): Promise<LostObjects | null> {
+export async function findLostObjects(io: Context, plan: StackPlan, approval: Approval): Promise<LostObjects | null> {
   const stack = configurationStackOf(JSON.parse(readFileSync(plan.configurationFile, 'utf8')));
   if (stack?.environment === undefined || plan.complaint !== null || hasOwnConnection(plan.json)) return null;
   const { planned_values, resource_changes } = planned.parse(plan.json);
@@ -61,15 +62,17 @@ export async function findLostObjects(io: Context, plan: StackPlan, isTargeted =
       attributes,
     }));
   const hasAdministrators = ADMINISTRATORS.variable in stack.configuration.variable;
-  const search = { io, plan, created, actions, isTargeted, hasAdministrators };
-  const client = await providersClient(io.env);
-  const objects = await lostIn(client.inNamespace(io.env['VAULT_NAMESPACE'] ?? ''), search)
-    .catch((error: unknown) => {
-      if (!(error instanceof EngineError && error.status === 403)) throw error;
-      io.note("Warning: this login may not look for objects and administrators that the stack's state has lost.");
-      return [];
-    })
-    .finally(() => client.close());
+  const search = async () => {
+    const client = await providersClient(io.env);
+    const scoped = client.inNamespace(io.env['VAULT_NAMESPACE'] ?? '');
+    return await lostIn(scoped, { io, plan, created, actions, approval, hasAdministrators }).finally(() =>
+      client.close(),
+    );
+  };
+  const objects = await search().catch((error: unknown) => {
+    io.note(`Warning: cannot look for objects and administrators that the state has lost: ${reasonOf(error)}`);
+    return [];
+  });
   if (objects.length === 0) return null;
   const line = (object: StateObject) =>
     `  ${planMaskOf(plan.json).name(addressOf(object))}${actions.has(addressOf(object)) ? '' : ' (no longer listed, so the plan will remove it)'}`;
@@ -91,12 +94,13 @@ interface Search {
   readonly created: readonly StateObject[];
   /** By address. */
   readonly actions: ReadonlyMap<string, string>;
-  readonly isTargeted: boolean;
+  readonly approval: Approval;
   readonly hasAdministrators: boolean;
 }
 
 async function lostIn(client: EngineClient, search: Search): Promise<readonly StateObject[]> {
-  const { io, plan, created, actions, isTargeted, hasAdministrators } = search;
+  const { io, plan, created, actions, approval, hasAdministrators } = search;
+  const isTargeted = approval === 'bootstrap';
   const identities = (hasAdministrators ? await existingAdministrators(client) : []).flatMap((found) => {
     const wanted = created.find((one) => addressOf(one) === addressOf(found));
     if (wanted) return { ...wanted, ...found, attributes: { ...wanted.attributes, ...found.attributes } };
@@ -112,6 +116,14 @@ async function lostIn(client: EngineClient, search: Search): Promise<readonly St
   const problem = await configurationProblem({ ...io, note: () => undefined }, plan);
   if (problem && (!isLost || problem.code === 'QRT-SAMPLES')) return [];
   const existing = await existingObjects(client, created);
+  const mounts = existing.filter(({ type }) => /_(mount|auth_backend)$/.test(type));
+  if (!isLost && mounts.length > 0 && approval !== 'terminal') {
+    const names = mounts.map((one) => planMaskOf(plan.json).name(addressOf(one))).join(', ');
+    io.note(
+      `Warning: these exist, and may be somebody else's: ${names}. To import them, deploy on a terminal without --auto-approve.`,
+    );
+    return identities;
+  }
   // Writing a policy again with the same rules is harmless, and every PKI mount has settings.
   const isNeeded = isLost || existing.some(({ type }) => !/^vault_policy$|^vault_pki_.*config/.test(type));
   return [...(isNeeded ? existing : []), ...identities];

@@ -132,7 +132,7 @@ async function deployUsers({ io, name, env }: Session, stack: string, users: rea
 async function planUsers(io: Session['io'], stack: string): Promise<StackPlan> {
   const plan = () => planStack(stack, { ...io, targets: [USERS] });
   const first = await plan();
-  const lost = await findLostObjects(io, first, true).catch((error: unknown) => {
+  const lost = await findLostObjects(io, first, 'bootstrap').catch((error: unknown) => {
     first.dispose();
     throw error;
   });

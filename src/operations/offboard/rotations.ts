@@ -42,6 +42,8 @@ export async function rotateAfter(context: OffboardingContext, record: Offboardi
   const hasCaKeys = environment.signer instanceof FileSigner;
   // Nodes on a server's own address are reached with each operator's login.
   const hasSshKey = !Object.values(spec.members).some(({ address }) => hasPortBlock(address));
+  // Shares from before the new key of the seal do not count as new.
+  const { generation } = record.next === 'shares' ? record : await entryOf(context);
   const steps = {
     ssh: () => when(hasSshKey, 'keys-ssh', operatorKeyJob(environment)),
     'new-cas': async () =>
@@ -49,15 +51,19 @@ export async function rotateAfter(context: OffboardingContext, record: Offboardi
     stack: () => preparations(context, record),
     'old-cas': async () => when((await readRollover(store)) !== undefined, 'certs-rollover', rollover),
     seal: () => when(spec.seal.type === 'peers', 'keys-rotate-seal', masterKeyJob),
-    shares: () => holdersTurn(context, record),
+    shares: () => holdersTurn(context, { ...record, generation }),
     kits: async () => [],
   };
   for (const next of STEPS.slice(STEPS.indexOf(record.next))) {
-    await writeOffboarding(store, { ...record, next });
+    await writeOffboarding(store, { ...record, generation, next });
     const tasks = await steps[next]();
     if (tasks.length > 0) return tasks;
   }
   return [];
+}
+
+function entryOf({ environment, spec }: OffboardingContext) {
+  return confirmedKeys({ sealed: new SealedStore(environment.store, spec.name) }, spec);
 }
 
 function run<R>(context: OffboardingContext, kind: string, job: Preparation<R>): Promise<R> {
@@ -88,9 +94,13 @@ async function holdersTurn(context: OffboardingContext, record: Offboarding): Pr
   const { environment, spec, shareOf } = context;
   const edits = missingEdits(record, spec);
   if (edits.length > 0) return [...edits, 'Deploy that, and repeat this command.'];
-  const entry = await confirmedKeys({ sealed: new SealedStore(environment.store, spec.name) }, spec);
+  const entry = await entryOf(context);
   const isVerifying = (await readKeys(environment, spec))?.awaits_proof === true;
   const pending = isVerifying ? entry.pending : null;
+  if (pending?.recipients.some(({ fingerprint }) => fingerprint === record.fingerprint))
+    return [
+      `An earlier rekey has a share for ${record.person}. Run \`npx quorate keys rekey ${environment.name} --cancel\`.`,
+    ];
   const isRekeyed = entry.generation !== record.generation;
   // With the Shamir seal, only another rekey repeats an interrupted rotation.
   const round = pending || (isRekeyed && entry.kind === 'recovery') ? 2 : 1;

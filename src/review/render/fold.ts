@@ -31,6 +31,8 @@ function isRedundant(change: Change, { path, action, before, unknown, meaning }:
     return change.kind === 'replace' && (isRecomputed || (action === 'remove' && EMPTY.includes(before ?? '')));
   if (SHOWN_IN_FULL.includes(change.type)) return false;
   if (change.kind === 'create' || change.kind === 'delete') return true;
+  // The overview and a finding say that it is gone, and its former login adds nothing.
+  if (action === 'remove' && path === 'snapshots.storage') return true;
   return DERIVED.test(path) || (change.kind === 'replace' && isRecomputed);
 }
 

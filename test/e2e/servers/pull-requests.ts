@@ -27,7 +27,7 @@ export function pullRequests(scenario: Scenario): void {
     reviewed('approval', 'administrator bob added', 'stacks/administrators/prod.txt', 'alice', 'alice\nbob'));
 
   test('one that removes the backup needs approval', () =>
-    reviewed('approval', 'snapshots', STACK, /^ *backupServer: \{.*?\},$/ms, ''));
+    reviewed('approval', 'new snapshots are lost with the nodes', STACK, /^ *backupServer: \{.*?\},$/ms, ''));
 
   test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
 

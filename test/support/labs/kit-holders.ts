@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Lab, RunOptions } from './lab.js';
@@ -18,6 +18,21 @@ export class KitHolders {
       writeFileSync(join(dir, `${name}.key`), pair.private);
     }
     return new KitHolders(dir);
+  }
+
+  /** Writes a stack of one local node, for which two of these holders are needed. */
+  writeProject({ dir, environment: name }: Lab, engine: string, seal: string): void {
+    const main = `import { App, LocalBackend, TerraformStack } from 'cdktf';
+import { Custody, Engine, HaCluster, Platform, Seal, shareHolders } from 'quorate';
+const app = new App();
+const stack = new TerraformStack(app, '${name}');
+new LocalBackend(stack, { path: '../../../.quorate/${name}/terraform.tfstate' });
+const custody = Custody.pgp({ recipients: shareHolders('holders'), threshold: 2 });
+new HaCluster(stack, 'vault', { engine: ${engine}, seal: ${seal}, platform: Platform.local(), nodes: 1, custody, deletionProtection: false });
+app.synth();`;
+    cpSync(join(this.dir, 'public'), join(dir, 'holders'), { recursive: true });
+    writeFileSync(join(dir, 'cdktf.json'), '{ "app": "node --import tsx main.ts" }');
+    writeFileSync(join(dir, 'main.ts'), main);
   }
 
   key(name: string): string {

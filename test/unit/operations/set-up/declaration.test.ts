@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { assertComplete, bucketAt } from '../../../../src/cli/init/set-up.js';
 import { Platform } from '../../../../src/constructs/index.js';
-import { hasLostKey } from '../../../../src/operations/heal/power-loss.js';
+import { hasLostKey, wasSealedWhileRunning } from '../../../../src/operations/heal/power-loss.js';
 import { isOverdue } from '../../../../src/operations/status/last-check.js';
 import { accountName } from '../../../../src/schema/index.js';
 import { hostKey } from '../../../support/review/cluster-edits.js';
@@ -65,4 +65,20 @@ test.each([
 test('a check is overdue after three periods, and if it is dated in the future', () => {
   const check = { when: new Date(0).toISOString(), by: '', every: 300, webhook: true, heartbeat: true };
   expect([14, 16, -16].map((minutes) => isOverdue(check, minutes * 60_000))).toEqual([false, true, true]);
+});
+
+const [UNSEALED, SEALED, STOPPED] = [
+  'core: vault is unsealed',
+  'core: marked as sealed',
+  '==> Vault shutdown triggered',
+];
+
+test.each([
+  [[UNSEALED], false],
+  [[UNSEALED, STOPPED, SEALED], false],
+  [[UNSEALED, SEALED], true],
+  [[UNSEALED, SEALED, STOPPED], true],
+  [[UNSEALED, SEALED, STOPPED, UNSEALED], false],
+])('the log %j shows a seal by a person: %s', (log, expected) => {
+  expect(wasSealedWhileRunning(log)).toBe(expected);
 });

@@ -1,0 +1,113 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { keysCommand } from '../../../../src/cli/keys.js';
+import { restoreCommand } from '../../../../src/cli/restore.js';
+import { encryptMessage, HolderKeys, keepSealCredentials, parseRecipients } from '../../../../src/custody/index.js';
+import { readRecovery } from '../../../../src/operations/backup/recovery.js';
+import { LARGEST_KIT_BYTES, unpackKit } from '../../../../src/operations/kits/format.js';
+import { extractOf } from '../../../../src/operations/kits/verify.js';
+import { missingEdits, offboardingOf, writeOffboarding } from '../../../../src/operations/offboard/record.js';
+import { adviceCheck } from '../../../../src/operations/routine/checks.js';
+import { call } from '../../../support/cli/called.js';
+import { deployedProject } from '../../../support/cli/project.js';
+import { initialize } from '../../../support/cli/recoverable.js';
+import { KitHolders } from '../../../support/labs/kit-holders.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
+
+const NAMES = ['alice', 'bob', 'carol'];
+
+async function team() {
+  const { dir, environment } = await deployedProject();
+  const holders = await KitHolders.create(await temporaryDir(), NAMES);
+  const keys = NAMES.map((name) => ({ name, key: readFileSync(join(holders.dir, 'public', `${name}.asc`), 'utf8') }));
+  const custody = { type: 'pgp' as const, shares: 3, threshold: 2, recipients: keys.map(({ key }) => key) };
+  const { spec, sealed } = await initialize(environment, ['former'], { custody });
+  await environment.signer.prepare();
+  const recipients = await parseRecipients({ modernPgpKeys: true }, keys);
+  const rekey = async (generation: string) => {
+    const messages = await Promise.all(
+      recipients.map(({ name, key }) => encryptMessage(`${generation} ${name}`, { public: key })),
+    );
+    await sealed.apply({ event: 'rekey', set: { generation, shares: 3, threshold: 2, recipients, messages } });
+    await sealed.apply({ event: 'rekey-proven' });
+  };
+  const exported = async () => {
+    const to = await temporaryDir();
+    expect(await call(keysCommand, dir, ['export', 'test', '--to', to])).toMatchObject({ exitCode: 0 });
+    const open = async (name: string) =>
+      unpackKit(name, readFileSync(holders.kit(to, name)), await HolderKeys.only(holders.key(name)));
+    return { to, kits: await Promise.all(NAMES.map(open)) };
+  };
+  await rekey('first');
+  return { dir, environment, spec, holders, rekey, exported };
+}
+
+test('kits open the extract exactly if two holders have the newest edition among them, from any export', async () => {
+  const { rekey, exported } = await team();
+  const old = (await exported()).kits;
+  await rekey('second');
+  const current = [...(await exported()).kits, ...(await exported()).kits];
+  expect(current[1]?.shares).toEqual({ 'share-first.pgp': 'first bob', 'share-second.pgp': 'second bob' });
+  const property = fc.asyncProperty(fc.shuffledSubarray([...old, ...current], { minLength: 1 }), async (given) => {
+    const newer = given.filter((kit) => current.includes(kit));
+    const holders = new Set((newer.length > 0 ? newer : given).map(({ holder }) => holder.name));
+    expect(await extractOf(given).then(Boolean, () => false)).toBe(holders.size >= 2);
+  });
+  await fc.assert(property, { seed: 70 });
+});
+
+test("all kits together have the service's URL and the server CA, but no key for backups, logins or SSH", async () => {
+  const { environment, exported } = await team();
+  await keepSealCredentials(environment.working, 'webhook', 'https://chat.example/hook');
+  await keepSealCredentials(environment.working, 'backup', 'aws_secret_access_key = secret');
+  await environment.operatorKey();
+  const text = JSON.stringify(await extractOf((await exported()).kits));
+  expect(text).toContain('https://chat.example/hook');
+  expect(text).not.toContain('aws_secret_access_key');
+  expect(text.match(/BEGIN [A-Z ]*PRIVATE KEY/g)).toHaveLength(1);
+});
+
+test('after a rekey or a new CA, the service names who needs a new kit', async () => {
+  const { environment, spec, rekey, exported } = await team();
+  const advice = async () => {
+    const status = { environment: 'test', nodes: [], recovery: await readRecovery(environment, spec) };
+    return adviceCheck(status as never, { reboots: false, open: [] }, 0, 0);
+  };
+  for (const change of [() => rekey('second'), () => environment.signer.addAuthorities()]) {
+    await exported();
+    expect(await advice()).toMatchObject({ verdict: 'good' });
+    await change();
+    expect(await advice()).toMatchObject({
+      findings: [{ code: 'QRT-KIT-OUTDATED', message: 'new recovery kit needed for alice and bob and carol' }],
+    });
+  }
+});
+
+test('a restore names what is wrong with a file', async () => {
+  const { dir, holders, exported } = await team();
+  const { to } = await exported();
+  const restore = async (name: string, file: string) =>
+    (await call(restoreCommand, dir, [name, '--key', holders.key('bob'), '--kit', file])).stderr;
+  const [, { file: share }] = JSON.parse(
+    (await call(keysCommand, dir, ['export', 'test', '--to', to, '--json'])).stdout,
+  );
+  writeFileSync(join(to, 'large'), Buffer.alloc(LARGEST_KIT_BYTES + 1));
+  expect(await restore('test', share)).toContain('is not a recovery kit');
+  expect(await restore('test', join(to, 'large'))).toContain('at most 4 MiB');
+  expect(await restore('other', holders.kit(to, 'bob'))).toContain('belongs to another cluster');
+});
+
+test('an offboarding needs exactly one holder, waits until the stack has dropped them, and excludes a second', async () => {
+  const { environment, spec } = await team();
+  await expect(offboardingOf(environment, spec, 'karol', true)).rejects.toThrow('0 share holders match');
+  await expect(offboardingOf(environment, spec, 'o', true)).rejects.toThrow('2 share holders match');
+  const record = await offboardingOf(environment, spec, 'Carol', true);
+  expect(missingEdits(record, spec)).toEqual([expect.stringContaining('Remove the key of Carol')]);
+  expect(
+    missingEdits(record, { ...spec, custody: { ...spec.custody, recipients: spec.custody.recipients.slice(0, 2) } }),
+  ).toEqual([]);
+  await writeOffboarding(environment.store, record);
+  await expect(offboardingOf(environment, spec, 'bob', true)).rejects.toThrow('of Carol is not finished');
+});
