@@ -50,6 +50,13 @@ describe.runIf(HAS_RIG)('the worst day of a team on servers', { timeout }, () =>
     holders = await KitHolders.create(join(team.lab.home, 'people'), ['alice', 'bob', 'carol']);
     [kits.before, kits.after] = [join(holders.dir, 'before'), join(holders.dir, 'after')];
     password = `password=@${fileOf(team, 'password', randomUUID())}`;
+  }, timeout);
+  afterAll(async () => {
+    webhook?.close();
+    await team?.stop();
+  });
+
+  test('three holders set up production, and store a secret', async () => {
     const three = fileOf(team, 'passwords', `${readFileSync(join(team.lab.home, 'password'))}\n`.repeat(3));
     offerVaultProvider(join(team.lab.home, '.local/share'));
     await initWithSetUp(team, backup, webhook.url, ['--holders', join(holders.dir, 'public')]);
@@ -58,10 +65,7 @@ describe.runIf(HAS_RIG)('the worst day of a team on servers', { timeout }, () =>
     await run(CONFIGURE);
     await bao('kv put secret/app/config greeting=hello');
     team.commit('Deploy prod');
-  }, timeout);
-  afterAll(async () => {
-    webhook?.close();
-    await team?.stop();
+    expect(await bao('kv get -field=greeting secret/app/config')).toBe('hello');
   });
 
   test('after a rekey, the status names who needs a new kit, and the fire drill closes the last risk', async () => {
