@@ -61,7 +61,7 @@ test("doctor's fixes close the risks, for one holder and again after a rekey to 
   await run('keys rekey', [], first.slice(0, 1));
   for (const share of (await exported('--new', '--to', 'new')).slice(1)) await run('keys verify', [], [share]);
   expect(await run('keys verify', ['--snapshot', old], first)).toMatchObject({ proven: true, recorded: false });
-  expect(await risks()).toEqual(['local-store', 'shares-not-exported', 'backup-not-verified']);
+  expect(await risks()).toEqual(['local-store', 'shares-not-exported', 'kit-outdated', 'backup-not-verified']);
   await verify(await exported('--to', 'second'));
   expect(await risks()).toEqual(['local-store']);
 });
