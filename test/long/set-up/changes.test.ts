@@ -145,13 +145,4 @@ describe.runIf(HAS_RIG)('changes to the set-up, and nights without an operator',
     for (const server of [backup, next]) expect(await team.run(server, `ls -R ${COPIES}`)).toContain('.snap');
     expect(await team.run(backup, 'grep -c quorate /etc/passwd || true')).toBe('0');
   });
-
-  test('a revert of the commit with the locations is refused, and removing the option keeps the store', async () => {
-    const undo = team.edit('"quorate":', '"other":', 'cdktf.json');
-    const refused = await team.quorate('deploy', '--auto-approve').finally(undo);
-    expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-STORE-MOVED') });
-    team.edit(/^ *operationsHost: \{.*?\},$/ms, '');
-    await team.deploy();
-    expect(await team.onAll(`getent passwd ${SERVICE} || true`)).toEqual(['', '', '']);
-  });
 });

@@ -119,5 +119,14 @@ describe.runIf(HAS_RIG && HAS_APT)(
       );
       expect(await type('quorate status prod')).toMatch(/prod: healthy.*service: last recorded check/s);
     });
+
+    test('a revert of the commit with the locations is refused, and removing the option keeps the store', async () => {
+      const undo = team.edit('"quorate":', '"other":', 'cdktf.json');
+      const refused = await team.quorate('deploy', '--auto-approve').finally(undo);
+      expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-STORE-MOVED') });
+      team.edit(/^ *operationsHost: \{.*?\},$/ms, '');
+      await type('quorate deploy prod --auto-approve');
+      expect(await team.onAll(`getent passwd ${SERVICE} || true`)).toEqual(['', '', '']);
+    });
   },
 );
