@@ -35,7 +35,10 @@ export function restoreCommand(io: CommandIO = processIO): Command {
         await restoreFromKits(io, name, { ...options, kit, snapshot: snapshot ?? 'latest' });
       });
     }
-    if (snapshot === undefined) self.error("error: required option '--snapshot <id>' not specified");
+    if (snapshot === undefined)
+      self.error("error: required option '--snapshot <id>' not specified", {
+        code: 'commander.missingMandatoryOptionValue',
+      });
     if (options.key.length > 0 || (options.replyTo ?? options.backupCredentialsFile) !== undefined)
       self.error('error: --key, --reply-to and --backup-credentials-file need --kit');
     return runDayTwo(io, name, options, {
