@@ -35,7 +35,7 @@ export function writeFileAtomically(path: string, content: Uint8Array | string, 
 }
 
 /** Creates a file with its whole content; false when it exists. One of several racing processes wins. */
-export function createFileExclusively(path: string, content: Uint8Array | string, options: AtomicFileOptions = {}) {
+export function createFileExclusively(path: string, content: string, options: AtomicFileOptions = {}) {
   return publish(path, content, options, link).then(() => true, onCode(false, 'EEXIST'));
 }
 

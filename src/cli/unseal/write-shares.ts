@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { type Environment, findProjectDir } from '../../environment/index.js';
-import { type CommandIO, createFileExclusively, ignoreInGit } from '../../lib/index.js';
+import { type CommandIO, ignoreInGit, writeFileAtomically } from '../../lib/index.js';
 import { recordExport, recordKits } from '../../operations/backup/records.js';
 import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { type KeptShares, readShares } from '../../operations/keys/report.js';
@@ -37,7 +37,8 @@ async function writeKits(io: CommandIO, environment: Environment, spec: ClusterS
   if (!made) return [];
   ignoreInGit(dir, ['/kit-*.tar.gpg']);
   // One of the same name is of the same edition.
-  for (const { file, content } of made.kits) await createFileExclusively(join(dir, file), content, { mode: 0o600 });
+  for (const { file, content } of made.kits)
+    if (!existsSync(join(dir, file))) await writeFileAtomically(join(dir, file), content, { mode: 0o600 });
   await recorded(io, recordKits(environment, made.edition));
   return made.kits.map(({ name, fingerprint, file }) => ({
     holder: visible(name),

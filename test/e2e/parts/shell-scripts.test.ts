@@ -242,6 +242,11 @@ async function setUpProduction(): Promise<void> {
   const answers = { 'ssh-keygen -y': `ssh-ed25519 ${'A'.repeat(68)}\n${IP}`, uname: 'x86_64', 'systemd-run': 'passed' };
   connection.answer = (script) => Object.entries(answers).find(([word]) => script.includes(word))?.[1] ?? '';
   await installBackupAccount(context, backup);
+  await settle(
+    ...[hasBackupAccount, removeBackupAccount].map((call) => call(context, backup)),
+    ...[installService, startService, hasService].map((call) => call(context, service)),
+    ...[removeService(context, service, null), finishSetUp(context, service, partial({}))],
+  );
   const backups = onBackupServer(HOST, project, partial({ environment: 'prod', cluster_id: 'c' }));
   const manifest = partial({ id: 'id', kind: 'manual', size: 1 });
   const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
@@ -249,11 +254,6 @@ async function setUpProduction(): Promise<void> {
     ...[backups.list(), backups.preserve(manifest, PATH), (await backups.archive(manifest)).toArray()],
     findSurvivors({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'] }),
     checkOutsideHosts(partial({ configuration, project })),
-  );
-  await settle(
-    ...[hasBackupAccount, removeBackupAccount].map((call) => call(context, backup)),
-    ...[installService, startService, hasService].map((call) => call(context, service)),
-    ...[removeService(context, service, null), finishSetUp(context, service, partial({}))],
   );
 }
 
