@@ -78,4 +78,11 @@ describe('recovery kits of three holders, two of whom are needed', { timeout }, 
     expect(await lab.status()).toMatchObject({ healthy: true });
     expect(await run(1, ...own, reply, '--plan')).toContain(`no private key on this workstation opens ${reply}`);
   });
+
+  test('an offboarding adds a CA, and waits for the stack and the clients', async () => {
+    const offboard = ['keys', 'offboard', name, 'carol', '--yes', '--clients-ready'];
+    expect(await run(0, ...offboard)).toMatch(/Not finished.*Remove the key of carol.*Give all clients/s);
+    expect(readFileSync(join(lab.store, 'ca.pem'), 'utf8').match(/BEGIN CERTIFICATE/g)).toHaveLength(2);
+    expect(await run(0, 'status', name)).toContain('The keys that carol knows are not all replaced');
+  });
 });

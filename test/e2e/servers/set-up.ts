@@ -66,6 +66,8 @@ export function setUp(scenario: Scenario): void {
     );
     expect(refused.exitCode).toBe(2);
     expect(await deployResult(team, colleague)).toBe('nothing');
+    const terraform = ['terraform', '-chdir=cdktf.out/stacks/prod', 'state', 'list'];
+    expect(await team.succeeds(colleague, 'store exec', '--', ...terraform)).toContain('quorate_cluster.cluster');
   });
 
   test('plain cdktf works with the shared state', async () => {
