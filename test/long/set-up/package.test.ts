@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { acquireOpenTofu } from '../../../src/engine/index.js';
+import { os } from '../../../src/lib/index.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { Newcomer } from '../../support/platforms/hosts/newcomer.js';
 import { makeServers, type Server } from '../../support/platforms/hosts/servers.js';
@@ -30,7 +31,15 @@ test.runIf(HAS_RIG)(
     expect(await state()).toBe('inactive');
     expect(await type('npx quorate deploy prod --auto-approve')).toMatch(/the service runs.*Commit cdktf\.json/s);
     await rig.run('operations', `systemctl stop ${SERVICE}`);
-    await type(CDKTF);
+    const project = (await type('pwd -P')).trim();
+    const stateServers = async () =>
+      (
+        await Promise.all(
+          ['prod', 'prod-config'].map((name) => os.processesEndingWith(`${project}/cdktf.out/stacks/${name}`)),
+        )
+      ).flat();
+    await Promise.all([type(CDKTF), expect.poll(stateServers, { interval: 1_000, timeout: 180_000 }).not.toEqual([])]);
     expect(await state()).toBe('active');
+    await expect.poll(stateServers).toEqual([]);
   },
 );
