@@ -16,8 +16,9 @@ const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-
 /** The files of all nodes, without those that a running node writes by itself. */
 const FILES = `cd /var/lib/quorate-services
 find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -type f ! -name '*disk-check*' -printf '%p %s %T@\\n' | sort`;
+/** Store and state, without the two documents that the running service writes by itself. */
 const RECORDS = `cd ${SHARED}
-find state/terraform.tfstate store/cluster store/custody store/machines -type f ! -name '*last-check*' -exec sha256sum {} + | sort -k 2`;
+find state/terraform.tfstate store/cluster store/custody store/machines -type f ! -name '*last-check*' ! -name '*routine*' -exec sha256sum {} + | sort -k 2`;
 
 /** Between two requests of a client. */
 const PAUSE_MS = 200;
