@@ -99,7 +99,7 @@ const OPERATIONS = {
   recover: ['keys'],
   routine: ['certificates', 'drills', 'heal', 'reboot', 'status'],
   secrets: ['rehearse'],
-  'set-up': ['routine', 'store'],
+  'set-up': ['backup', 'routine', 'store'],
   status: ['backup', 'drills', 'offboard'],
   store: ['backup'],
   support: ['logs', 'status'],

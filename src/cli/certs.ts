@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { Command } from 'commander';
-import { enrolSealServer, observeCluster, publishAuthorities } from '../environment/index.js';
+import { observeCluster } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { renewNamesCertificate } from '../operations/certificates/names-certificate.js';
 import { renewCertificatesJob } from '../operations/certificates/renew.js';
@@ -86,11 +86,7 @@ function rolloverCommand(io: CommandIO): Command {
   return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
     runDayTwo(io, name, options, {
       kind: 'certs-rollover',
-      prepare: (environment) =>
-        rolloverJob({
-          certifyOthers: () => enrolSealServer(environment),
-          publish: async () => void (await publishAuthorities(environment)),
-        }),
+      prepare: rolloverJob,
       render: ({ state }) =>
         state === 'done'
           ? `only the new CAs are trusted; give clients on other hosts the CA file that \`quorate env ${name}\` prints`

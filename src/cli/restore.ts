@@ -19,7 +19,7 @@ export function restoreCommand(io: CommandIO = processIO): Command {
     .option('--snapshot <id>', 'id of the snapshot, or latest; with --kit also a file, and latest by default')
     .option(
       '--lost <nodes...>',
-      'machines that will not come back; with --kit, addresses that are no longer theirs',
+      'machines that will not come back; with --kit, addresses that are no longer theirs, or the word store',
       [],
     )
     .option('--kit <files...>', 'after the loss of servers and store: rebuild everything from these recovery kits')

@@ -72,7 +72,8 @@ export function offboardCommand(io: CommandIO, input: ShareInput): Command {
       const rotate = () => interruptible((signal) => rotateAfter({ ...context, signal }, record));
       const awaited = await withDeployLock(() => environment, io.note, rotate);
       const done = awaited.length === 0;
-      const todo = done ? [...(await exportForHandOut(io, deployed)), ...leftForPeople(spec)] : awaited;
+      const { exposing } = (await readOffboarding(environment.store)) ?? record;
+      const todo = done ? [...(await exportForHandOut(io, deployed)), ...leftForPeople(spec, exposing)] : awaited;
       if (done) await writeOffboarding(environment.store, null);
       const title = done
         ? `The keys that ${record.person} knew are replaced. What is left for people:`
@@ -102,11 +103,18 @@ async function shareSource(
   };
 }
 
-function leftForPeople({ environment, seal, names_certificate }: ClusterSpec): readonly string[] {
+function leftForPeople(
+  { environment, seal, names_certificate }: ClusterSpec,
+  exposing: readonly string[] = [],
+): readonly string[] {
   return [
+    ...exposing.map(
+      (id) =>
+        `The snapshot ${id} was taken during the rotation, and reveals the new keys to whoever has the old ones. Keep it from the person, or run \`npx quorate keys rotate ${environment} --root\` between two scheduled snapshots.`,
+    ),
     `Give clients .quorate/${environment}/ca.pem again, so that they stop trusting the old CA.`,
     `Check that \`npx quorate doctor ${environment}\` finds no other administrator, and search the audit log for tokens and logins that the person has created.`,
-    "Replace the service's webhook and heartbeat URLs, and QUORATE_APPROVAL_KEY in CI.",
+    "Replace the service's webhook and heartbeat URLs, and QUORATE_APPROVAL_KEY in CI. New URLs need another export of the kits.",
     ...(needsKeyService(seal.type)
       ? ["Revoke their access to the seal's key service, and its stored credentials."]
       : []),

@@ -8,7 +8,7 @@ import type { Backups } from '../../operations/kits/backups.js';
 import type { StoreExtract } from '../../operations/kits/extract.js';
 import { kitError, type OpenKit } from '../../operations/kits/format.js';
 import { type Progress, readProgress } from '../../operations/kits/progress.js';
-import { findSurvivors, membersIn } from '../../operations/kits/survivors.js';
+import { assertLost, assertStillLost, membersIn, type Search } from '../../operations/kits/survivors.js';
 import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
 import { reasonOf, type SnapshotManifest } from '../../schema/index.js';
 import { SnapshotDir } from '../../snapshots/index.js';
@@ -16,7 +16,7 @@ import { privateDir } from '../../terraform/private-directory.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, deployed } from '../day-two.js';
 import { endRequest, type KitOptions, openThreshold, writeReplies } from './kit-files.js';
-import { Rebuild } from './rebuild.js';
+import { type Approved, Rebuild } from './rebuild.js';
 import { planOf, renderPlan, renderResult } from './render.js';
 import { assertRestorable, backupsOf, readTarget, type Target } from './target.js';
 
@@ -50,30 +50,37 @@ export async function restoreFromKits(io: CommandIO, stack: string, options: Fro
   const target = await readTarget(io, stack, options.backupCredentialsFile);
   const rebuild = new Rebuild(io, target);
   const interrupted = await readProgress(rebuild.paths);
-  if (interrupted && !options.plan) assertSameSnapshot(interrupted.manifest, options.snapshot);
-  const progress =
-    (!options.plan && interrupted) || (await review({ io, options, target, kits, newest, extract }, rebuild));
-  if (progress) {
-    const { manifest, preserved } = progress;
-    const chosen = await chooseShares(kits, extract, manifest, rebuild.archiveOf(manifest));
-    await rebuild.finish(progress, { ...chosen, extract });
+  const run = { io, options, target, kits, newest, extract };
+  const approved = await (interrupted && !options.plan ? resume(run, rebuild, interrupted) : review(run, rebuild));
+  if (approved) {
+    await rebuild.finish(approved);
+    const { manifest, preserved } = approved.progress;
     const { id: snapshot, cluster_id } = manifest;
     const result = { snapshot, cluster_id, preserved, recovery_ms: Math.round(performance.now() - began) };
     io.print(options.json ? JSON.stringify(result, null, 2) : renderResult(target, result));
   }
-  if (progress || !interrupted) await endRequest(io, name);
+  if (approved || !interrupted) await endRequest(io, name);
 }
 
-function assertSameSnapshot({ id }: SnapshotManifest, wanted: string): void {
-  if (wanted === 'latest' || wanted.includes(id)) return;
-  throw kitError(
-    `an interrupted restore has begun with ${id}`,
-    'Finish it without --snapshot, and then restore the other snapshot into the running cluster.',
-  );
+async function resume(run: Run, rebuild: Rebuild, progress: Progress): Promise<Approved> {
+  const { io, options, kits, extract } = run;
+  const { manifest } = progress;
+  if (options.snapshot !== 'latest' && !options.snapshot.includes(manifest.id)) {
+    throw kitError(
+      `an interrupted restore has begun with ${manifest.id}`,
+      'Finish it without --snapshot, and then restore the other snapshot into the running cluster.',
+    );
+  }
+  const archive = rebuild.archiveOf(manifest);
+  const beforeData = async (created: readonly string[]) => {
+    io.note('looking for the old nodes again');
+    await assertStillLost(await searchOf(run, archive), created);
+  };
+  return { ...(await chooseShares(kits, extract, manifest, archive)), extract, progress, beforeData };
 }
 
 /** Everything up to the approval. Undefined with `--plan`. */
-async function review(run: Run, rebuild: Rebuild): Promise<Progress | undefined> {
+async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined> {
   const { io, options, target, kits, newest, extract } = run;
   const backups = await backupsOf(io, target, newest, options.snapshot);
   // The system's temporary directory may be in memory.
@@ -93,7 +100,8 @@ async function review(run: Run, rebuild: Rebuild): Promise<Progress | undefined>
     }
     io.note(renderPlan(plan));
     if (!options.yes) await confirm(io, target.stack, 'the restore');
-    return await rebuild.begin(manifest, archive, await backups.preserve(manifest, archive));
+    const progress = await rebuild.begin(manifest, archive, await backups.preserve(manifest, archive));
+    return { ...chosen, extract, progress };
   } finally {
     scratch.remove();
     await backups.close?.();
@@ -125,14 +133,16 @@ async function download({ io, options: { snapshot }, newest }: Run, backups: Bac
 }
 
 /** Returns the evidence that the environment is lost. */
-async function checkTarget({ io, options, target, extract }: Run, manifest: SnapshotManifest, archive: string) {
-  io.note('looking for the old store and the old nodes');
+async function checkTarget(run: Run, manifest: SnapshotManifest, archive: string) {
+  run.io.note('looking for the old store and the old nodes');
+  const evidence = await assertLost(await searchOf(run, archive));
+  assertRestorable(run.io, run.target, manifest, run.extract.entry.cluster);
+  return evidence;
+}
+
+async function searchOf({ options: { lost }, target }: Run, archive: string): Promise<Search> {
   await HostShell.logInFirst([...target.servers, ...(target.operations ? [target.operations] : [])], target.project);
-  const members = (await membersIn(archive)).filter((address) => !options.lost.includes(address));
-  const { refusal, silent } = await findSurvivors({ ...target, members });
-  if (refusal) throw refusal;
-  assertRestorable(io, target, manifest, extract.entry.cluster);
-  return silent;
+  return { ...target, lost, members: await membersIn(archive) };
 }
 
 /** Closes the risk `backup-not-verified`, if there is a store. */

@@ -20,8 +20,12 @@ import { deployed } from '../day-two.js';
 import { deployAsStep } from '../deploy.js';
 import type { Target } from './target.js';
 
-interface Keys extends ChosenShares {
+/** A restore that may begin or continue. Secret. */
+export interface Approved extends ChosenShares {
   readonly extract: StoreExtract;
+  readonly progress: Progress;
+  /** Can stop it before the new nodes, at these addresses, get the data. @default nothing is checked again */
+  readonly beforeData?: (created: readonly string[]) => Promise<void>;
 }
 
 export class Rebuild {
@@ -51,11 +55,12 @@ export class Rebuild {
   }
 
   /** @throws QuorateError `QRT-NOT-REACHED` after a deploy has reported its failure */
-  async finish(from: Progress, keys: Keys): Promise<void> {
+  async finish(approved: Approved): Promise<void> {
+    const from = approved.progress;
     const steps = {
-      store: () => this.#createStore(keys),
+      store: () => this.#createStore(approved),
       machines: () => this.#createMachines(),
-      data: () => this.#restoreData(from.manifest, keys),
+      data: () => this.#restoreData(approved),
       'set-up': () => this.#deploy({ isLast: true }),
     };
     for (const next of STEPS.slice(STEPS.indexOf(from.next))) {
@@ -66,7 +71,7 @@ export class Rebuild {
     await rm(this.#dir, { recursive: true });
   }
 
-  async #createStore({ extract, entry }: Keys): Promise<void> {
+  async #createStore({ extract, entry }: Approved): Promise<void> {
     const { project, name, stack, credentialsId, credentials } = this.target;
     const aside = `${this.paths.home}.before-restore-${Date.now()}`;
     await rename(this.paths.home, aside).then(
@@ -89,8 +94,9 @@ export class Rebuild {
     await this.#deploy({ isLast: false }).finally(() => delete process.env[RESTORING]);
   }
 
-  async #restoreData(manifest: SnapshotManifest, { extract, shares, verified }: Keys): Promise<void> {
+  async #restoreData({ progress: { manifest }, extract, shares, verified, beforeData }: Approved): Promise<void> {
     const { environment, spec } = await deployed(this.io.cwd, this.target.stack);
+    await beforeData?.(Object.values(spec.members).map(({ address }) => address));
     // So that the snapshots of the other master keys can still be restored.
     const replaces = extract.fingerprints.filter((one) => one !== verified?.fingerprint);
     const seal = await findPeerSeal(environment.store);

@@ -165,13 +165,14 @@ async function logInToStore(host: Host, project: string): Promise<SystemSsh> {
 }
 
 /** The errors of a login speak of the stack's hosts, and their codes would make a node count as unreachable. */
-function asStoreError({ code, message, fix: remedy }: QuorateError): QuorateError {
+function asStoreError(cause: QuorateError): QuorateError {
+  const { code, message, fix: remedy } = cause;
   const command = /`ssh [^`]+`/.exec(remedy)?.[0];
   const reason = message.replace('has no hostKey in the stack, and its key is not', 'has a key that is not');
   const fix = code === 'QRT-HOST-UNKNOWN' ? HOST_KEY_FIX : LOGIN_FIX;
-  return problem(reason, command ? `${fix} Try ${command}.` : fix);
+  return problem(reason, command ? `${fix} Try ${command}.` : fix, { cause });
 }
 
-function problem(reason: string, fix: string): QuorateError {
-  return new QuorateError('QRT-STORE', reason, fix);
+function problem(reason: string, fix: string, options?: ErrorOptions): QuorateError {
+  return new QuorateError('QRT-STORE', reason, fix, options);
 }

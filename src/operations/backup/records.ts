@@ -44,20 +44,24 @@ async function write(store: EnvironmentStore, key: string, when = new Date().toI
 }
 
 /** The records that apply to the shares in use. */
-export async function readRecords({ store }: Owner, current: CurrentShares) {
+export async function readRecords(environment: Environment, spec: ClusterSpec, current: CurrentShares) {
+  const { store } = environment;
   // An IAM policy from an earlier release allows the listing, but not reading these keys.
   const keys = await store.list(PREFIX);
   const read = async (key: string) => (keys.includes(key) && (await readDocument(store, key, record))) || null;
-  const [pulled, verified, verifiedOnCluster] = await Promise.all([
+  const [pulled, verified, verifiedOnCluster, edition] = await Promise.all([
     read(pullKey(current.entry.cluster_id)),
     read(checkKey('snapshot', current)),
     read(checkKey('cluster', current)),
+    kitEdition(environment, spec, current),
   ]);
   // The holders of an imported cluster have their shares, and the store has none.
   const isExported = [current.entry, current.peers?.shares].every(
     (set) => !set?.messages.length || keys.includes(exportKey(set)),
   );
-  return { isExported, pulled, verified, verifiedOnCluster };
+  const wasExported = keys.some((key) => key.startsWith(`${PREFIX}exported-`));
+  const withoutKit = edition && wasExported && !keys.includes(kitsKey(edition.key, keys)) ? edition.holders : [];
+  return { isExported, pulled, verified, verifiedOnCluster, withoutKit };
 }
 
 export async function recordExport({ store }: Owner, sets: readonly KeptShares[]): Promise<void> {
@@ -83,16 +87,20 @@ export async function kitEdition({ signer }: Environment, spec: ClusterSpec, { e
   return { key, holders: holders.map(({ name }) => visible(name)) };
 }
 
-/** The holders who have no current kit, although shares were exported at some time. */
-export async function holdersWithoutKit(environment: Environment, spec: ClusterSpec, current: CurrentShares) {
-  const [edition, keys] = await Promise.all([kitEdition(environment, spec, current), environment.store.list(PREFIX)]);
-  const wasExported = keys.some((key) => key.startsWith(`${PREFIX}exported-`));
-  return edition && wasExported && !keys.includes(edition.key) ? edition.holders : [];
+/** Kits from before a new URL are outdated, but stay in their edition: one newer kit among them brings the URL. */
+function kitsKey(edition: string, keys: readonly string[]): string {
+  const urls = keys.filter((key) => key.startsWith(`${PREFIX}url-`));
+  return urls.length === 0 ? edition : keyOf('kits', [edition, urls.toSorted()]);
 }
 
 /** @param edition the `key` of {@link kitEdition} */
 export async function recordKits({ store }: Owner, edition: string): Promise<void> {
-  await write(store, edition);
+  await write(store, kitsKey(edition, await store.list(PREFIX)));
+}
+
+/** Records that the service uses the stored URL with this ID, which a restore then needs. */
+export async function recordServiceUrl({ store }: Owner, id: string): Promise<void> {
+  await write(store, keyOf('url', id));
 }
 
 /** Keeps the time of the newest snapshot that was pulled. */

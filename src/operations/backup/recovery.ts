@@ -8,7 +8,7 @@ import { isRemote } from '../../platforms/index.js';
 import { hasPortBlock, type StatusReport } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
 import { labHoldsShares } from '../keys/report.js';
-import { type CurrentShares, currentShares, holdersWithoutKit, readRecords } from './records.js';
+import { type CurrentShares, currentShares, readRecords } from './records.js';
 import { essentialHolders, type RecoveryInputs, type Risk, risksOf } from './risks.js';
 import { type Scenario, scenariosOf } from './scenarios.js';
 
@@ -34,12 +34,11 @@ export async function readRecovery(
   const { name, paths, store } = environment;
   const current = await currentShares(environment, spec);
   if (!current) return null;
-  const [records, drill, isLabCustody, hasRemoteMachines, withoutKit] = await Promise.all([
-    readRecords(environment, current),
+  const [records, drill, isLabCustody, hasRemoteMachines] = await Promise.all([
+    readRecords(environment, spec, current),
     lastDrill(store),
     labHoldsShares(environment, spec, 'in force'),
     isRemote(environment),
-    holdersWithoutKit(environment, spec, current),
   ]);
   const { stores, states } = locationsOf(join(paths.root, '..'));
   // Terraform leaves an empty file when it migrates a state to another backend.
@@ -54,7 +53,7 @@ export async function readRecovery(
     hasSetUpOptions: name === 'prod' && Object.values(spec.members).some(({ address }) => hasPortBlock(address)),
     isLabCustody,
     shareSets,
-    withoutKit,
+    lacksShares: spec.custody.type !== 'lab' && current.entry.messages.length === 0,
     hasEssentialKey: personalKeyFile(env, essential) !== undefined,
     every: spec.snapshots?.every ?? null,
     copies: copiesOf(spec, observed),

@@ -18,6 +18,8 @@ export interface RecoveryInputs {
   readonly isExported: boolean;
   /** The holders whose recovery kit is outdated or missing. @default none */
   readonly withoutKit?: readonly string[];
+  /** Whether only the holders have the shares, as after an adoption, so that there can be no kits. @default false */
+  readonly lacksShares?: boolean;
   /** Seconds between scheduled snapshots; null without a schedule. */
   readonly every: number | null;
   /** State of `copyTo`. `inside`: it leads to a server of the cluster. `unknown`: no leader reports on it. */
@@ -38,6 +40,7 @@ export interface Risk {
     | 'lab-custody'
     | 'single-holder'
     | 'shares-not-exported'
+    | 'no-kit'
     | 'kit-outdated'
     | 'backup-not-verified';
   readonly message: string;
@@ -136,7 +139,11 @@ function exportRisk({ name, isExported, isLabCustody }: RecoveryInputs): Risk | 
   };
 }
 
-function kitRisk({ name, withoutKit = [] }: RecoveryInputs): Risk | null {
+function kitRisk({ name, lacksShares, withoutKit = [] }: RecoveryInputs): Risk | null {
+  if (lacksShares) {
+    const fix = `The store has no shares of an adopted cluster. Rekey (${GUIDES}/share-holders.md#rekey), and then run \`npx quorate keys export ${name} --to DIR\`.`;
+    return { id: 'no-kit', message: 'no recovery kits', fix };
+  }
   if (withoutKit.length === 0) return null;
   return {
     id: 'kit-outdated',

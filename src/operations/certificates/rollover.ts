@@ -3,19 +3,12 @@ import * as z from 'zod';
 import type { Convergence, JobContext } from '../../cluster/index.js';
 import { converge, correctSettings, leaderAddress, membersOf } from '../../cluster/index.js';
 import { caKeyLost } from '../../custody/index.js';
+import { type Environment, enrolSealServer, publishAuthorities } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { certify, type RenewedCertificate } from './renew.js';
-
-/** What the caller of a rollover has to provide. */
-export interface RolloverTools {
-  /** Renews the certificates of machines that are not members: the seal server. */
-  certifyOthers(): Promise<void>;
-  /** Tells the clients on this host which CAs to trust. */
-  publish(): Promise<void>;
-}
 
 /** State of a rollover of the CAs after one run of the command. */
 export interface RolloverTurn {
@@ -32,11 +25,11 @@ export interface RolloverTurn {
  *
  * When the CAs have expired nobody trusts them any more, and one run does both.
  */
-export function rolloverJob(tools: RolloverTools): Preparation<RolloverTurn> {
+export function rolloverJob(environment: Environment): Preparation<RolloverTurn> {
   return async (context): Promise<Job<RolloverTurn>> => {
     const record = await readRollover(context.access.store);
     if (isRebuilding(record)) throw halfRebuilt(context.spec.environment);
-    const turn: Turn = { tools, nodes: [] };
+    const turn: Turn = { environment, nodes: [] };
     const isSecond = record !== undefined && record.state !== 'trusting';
     const steps = isSecond ? second(turn, record, context) : first(turn, context);
     const expired = !isSecond && (await hasExpired(context));
@@ -56,7 +49,7 @@ export function rolloverJob(tools: RolloverTools): Preparation<RolloverTurn> {
 const LEADER_MS = 20_000;
 
 interface Turn {
-  readonly tools: RolloverTools;
+  readonly environment: Environment;
   nodes: RenewedCertificate[];
 }
 
@@ -138,7 +131,7 @@ function certifyAll(turn: Turn, { spec }: JobContext, reason: string): JobStep[]
   const others: JobStep = {
     step: { type: 'certify-others' },
     reason,
-    run: () => turn.tools.certifyOthers().then(() => turn.tools.publish()),
+    run: () => enrolSealServer(turn.environment).then(() => publishAuthorities(turn.environment)),
   };
   return [...members, others];
 }

@@ -7,13 +7,14 @@ import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { HostShell } from '../../drivers/index.js';
-import { openEnvironment, readinessOf } from '../../environment/index.js';
+import { locationsOf, openEnvironment, readinessOf } from '../../environment/index.js';
 import { quotedWord } from '../../lib/index.js';
-import { deployCommand, type Host, PORTS, QuorateError, reasonOf } from '../../schema/index.js';
+import { deployCommand, type Host, hasCode, ipOf, PORTS, QuorateError, reasonOf } from '../../schema/index.js';
 import { findNodes } from '../adopt/lost-store/nodes.js';
-import { layoutOf } from '../set-up/service-layout.js';
+import { isOnHost, layoutOf } from '../set-up/service-layout.js';
 
 const ANSWER_S = 3;
+const NO_ANSWER = ['QRT-HOST-UNREACHABLE', 'ENOTFOUND', 'ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT'];
 const metadata = z.object({ Configuration: z.object({ Servers: z.array(z.object({ Address: z.string() })) }) });
 
 export interface Search {
@@ -24,13 +25,8 @@ export interface Search {
   readonly operations: Host | undefined;
   /** The addresses of the old nodes. */
   readonly members: readonly string[];
-}
-
-export interface Survivors {
-  /** `QRT-STILL-EXISTS`; null if nothing has answered. */
-  readonly refusal: QuorateError | null;
-  /** What was asked in vain, for the person who confirms the loss. */
-  readonly silent: readonly string[];
+  /** What the operator has declared lost, although it may answer: addresses, and the word `store`. */
+  readonly lost: readonly string[];
 }
 
 /** The hosts of the Raft members in a verified snapshot. */
@@ -48,52 +44,80 @@ export async function membersIn(archive: string): Promise<readonly string[]> {
   return [];
 }
 
-/** Changes nothing. @throws QuorateError of a login to one of the stack's servers */
-export async function findSurvivors(search: Search): Promise<Survivors> {
+/**
+ * Changes nothing. Returns what was asked in vain, for the person who confirms the loss.
+ *
+ * @throws QuorateError `QRT-STILL-EXISTS`, or that of a login to one of the stack's servers
+ */
+export async function assertLost(search: Search): Promise<readonly string[]> {
   const { name, members } = search;
-  const refuse = (what: string, fix: string) => ({
-    refusal: new QuorateError('QRT-STILL-EXISTS', `${name} is not lost: ${what}`, `Nothing was changed. ${fix}`),
-    silent: [],
-  });
-  const store = await askStore(search);
-  if (store.exists) {
-    return refuse(
-      `its store is in ${store.text}`,
-      `See \`npx quorate status ${name}\`. With the store, no kit is needed: \`${deployCommand(name)}\` replaces lost machines, and \`npx quorate restore ${name} --snapshot latest\` restores.`,
-    );
-  }
-  const nodes = await survivingNodes(search);
-  if (nodes.length > 0) {
-    return refuse(
-      `there is a node on ${nodes.join(', ')}, whose data may be newer than any backup`,
-      `If the cluster has a leader, rebuild its store without downtime: \`npx quorate adopt ${name} --in-place\`. Otherwise switch these servers off, and keep their disks until the restore has succeeded. If an address now belongs to something else, add --lost ADDRESS.`,
-    );
-  }
-  return { refusal: null, silent: [`old store: ${store.text}`, `old nodes: no answer from ${members.join(', ')}`] };
+  const store = await assertStoreLost(search);
+  await assertNoOldNode(
+    search,
+    [],
+    `Nothing was changed. If the cluster has a leader, rebuild its store without downtime: \`npx quorate adopt ${name} --in-place\`. Otherwise switch these servers off, and keep their disks until the restore has succeeded.`,
+  );
+  return [`old store: ${store}`, `old nodes: no answer from ${members.join(', ')}`];
 }
 
-async function askStore({ project, name, operations }: Search): Promise<{ exists: boolean; text: string }> {
-  const read = async () => {
+/**
+ * For a restore that is resumed: an old server may have started since its approval.
+ *
+ * @param created the addresses of the nodes that the restore has created
+ * @throws QuorateError as {@link assertLost}
+ */
+export function assertStillLost(search: Search, created: readonly string[]): Promise<void> {
+  return assertNoOldNode(search, created.map(ipOf), 'Switch these servers off, and repeat the restore command.');
+}
+
+async function assertStoreLost({ project, name, operations, lost }: Search): Promise<string> {
+  const exists = (location: string) =>
+    new QuorateError(
+      'QRT-STILL-EXISTS',
+      `${name} is not lost: its store is in ${location}`,
+      `Nothing was changed. See \`npx quorate status ${name}\`. With the store, no kit is needed: \`${deployCommand(name)}\` replaces lost machines, and \`npx quorate restore ${name} --snapshot latest\` restores.`,
+    );
+  if (operations) {
+    // Root also sees a store whose group the operator is not in.
+    const dir = `${layoutOf(name).shared}/store`;
+    const script = `[ ! -e ${dir}/cluster/spec ] || echo found`;
+    const said = await HostShell.on(operations, { project }, (shell) => shell.run('look for the store', script));
+    if (said !== '') throw exists(`${operations.address}:${dir}`);
+    if (isOnHost(locationsOf(project).stores[name], { environment: name, host: operations }))
+      return `${operations.address}:${dir} is empty`;
+  }
+  let location: string;
+  try {
     const { store } = openEnvironment(project, name);
-    const exists = (await readSpec(store)) !== undefined;
-    return { exists, text: exists ? store.location : `${store.location} is empty` };
-  };
-  const found = await read().catch((error: unknown) => ({ exists: false, text: reasonOf(error) }));
-  if (found.exists || operations === undefined) return found;
-  // Root also sees a store whose group the operator is not in.
-  const dir = `${layoutOf(name).shared}/store`;
-  const script = `[ ! -e ${dir}/cluster/spec ] || echo found`;
-  const said = await HostShell.on(operations, { project }, (shell) => shell.run('look for the store', script));
-  return said === '' ? found : { exists: true, text: `${operations.address}:${dir}` };
+    location = store.location;
+    if ((await readSpec(store)) === undefined) return `${location} is empty`;
+  } catch (error) {
+    if (isUnanswered(error) || lost.includes('store')) return reasonOf(error);
+    throw new QuorateError(
+      'QRT-STILL-EXISTS',
+      `the store of ${name} may still exist: ${reasonOf(error)}`,
+      'Nothing was changed. Check your access to it, and its disk: with the store, no kit is needed. If it is lost, add --lost store.',
+    );
+  }
+  throw exists(location);
+}
+
+/** Any other failure, such as denied access or a disk that is not mounted, is no evidence of a loss. */
+function isUnanswered(error: unknown): boolean {
+  return error instanceof Error && (hasCode(error, ...NO_ANSWER) || isUnanswered(error.cause));
 }
 
 /** A firewall may hide a node from this workstation, from the new servers, or from SSH, so all three ask. */
-async function survivingNodes({ project, name, servers, members }: Search): Promise<readonly string[]> {
+async function assertNoOldNode(search: Search, created: readonly string[], fix: string): Promise<void> {
+  const { project, name, servers, lost } = search;
+  const members = search.members.filter((address) => !lost.includes(address) && !created.includes(address));
   const connect = `timeout ${ANSWER_S} bash -c 'exec 3<> "/dev/tcp/$0/${PORTS.probe}" && echo "$0"'`;
   const script = `${members.map((one) => `${connect} ${quotedWord(one)} 2> /dev/null &`).join('\n')}\nwait`;
   const ask = (host: Host) =>
     HostShell.on(host, { project }, async (shell) => [
-      ...(await findNodes(shell, name)).map(() => host.address),
+      ...(await findNodes(shell, name)).flatMap(({ identity }) =>
+        created.includes(ipOf(identity.address)) ? [] : host.address,
+      ),
       ...(await shell.run('look for old nodes', script)).split('\n').filter(Boolean),
     ]);
   const [like] = servers;
@@ -103,5 +127,11 @@ async function survivingNodes({ project, name, servers, members }: Search): Prom
     // An agent answers even if its engine is sealed or stopped.
     ...members.map(async (host) => ((await readinessOf(host, ANSWER_S * 1_000)) ? [host] : [])),
   ]);
-  return [...new Set(found.flat())].sort();
+  const nodes = [...new Set(found.flat())].sort();
+  if (nodes.length === 0) return;
+  throw new QuorateError(
+    'QRT-STILL-EXISTS',
+    `${name} is not lost: there is a node on ${nodes.join(', ')}, whose data may be newer than any backup`,
+    `${fix} If an address now belongs to something else, add --lost ADDRESS.`,
+  );
 }

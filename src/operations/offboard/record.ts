@@ -22,6 +22,10 @@ const offboarding = z.object({
   credentials_id: z.string().nullable(),
   key_id: z.string().nullable(),
   next: z.enum(STEPS),
+  /** Whether the engine got a new share without a recorded answer, and so may have activated the new shares. */
+  unanswered: z.boolean().optional(),
+  /** IDs of the snapshots that were taken during the rotation of the root key. */
+  exposing: z.array(z.string().transform(visible)).readonly().optional(),
 });
 export type Offboarding = z.infer<typeof offboarding>;
 
@@ -33,6 +37,11 @@ export function readOffboarding(store: EnvironmentStore): Promise<Offboarding | 
 /** @param record null ends it */
 export async function writeOffboarding(store: EnvironmentStore, record: Offboarding | null): Promise<void> {
   await (record ? store.put(KEY, encodeJson(record)) : store.delete(KEY));
+}
+
+export async function updateOffboarding(store: EnvironmentStore, change: Partial<Offboarding>): Promise<void> {
+  const record = await readOffboarding(store);
+  if (record) await writeOffboarding(store, { ...record, ...change });
 }
 
 const holdersIn = ({ custody }: ClusterSpec) => custody.recipients.flatMap((key) => nameOfKey(key) ?? []);

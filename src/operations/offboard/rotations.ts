@@ -1,8 +1,8 @@
 // The rotations after somebody has left, each of which another command also offers alone.
 import { type ClusterSpec, confirmedKeys } from '../../cluster/index.js';
 import { FileSigner, SealedStore } from '../../custody/index.js';
-import { type Environment, enrolSealServer, publishAuthorities } from '../../environment/index.js';
-import { deployCommand, hasPortBlock } from '../../schema/index.js';
+import { type Environment, publishAuthorities } from '../../environment/index.js';
+import { deployCommand, hasPortBlock, onCode } from '../../schema/index.js';
 import { readRollover, rolloverJob } from '../certificates/rollover.js';
 import type { Preparation } from '../job/job.js';
 import { runOperation } from '../job/run.js';
@@ -11,7 +11,7 @@ import { type KeptShares, readKeys } from '../keys/report.js';
 import { operatorKeyJob } from '../keys/rotate-operator-key.js';
 import { enterEarlyJob, masterKeyJob, rotateRootJob } from '../keys/rotate-root.js';
 import { verifySharesJob } from '../keys/verify.js';
-import { missingEdits, type Offboarding, STEPS, writeOffboarding } from './record.js';
+import { missingEdits, type Offboarding, STEPS, updateOffboarding, writeOffboarding } from './record.js';
 
 export interface OffboardingContext {
   readonly environment: Environment;
@@ -35,10 +35,7 @@ export async function rotateAfter(context: OffboardingContext, record: Offboardi
     if (isDue) await run(context, kind, job);
     return [];
   };
-  const rollover = rolloverJob({
-    certifyOthers: () => enrolSealServer(environment),
-    publish: async () => void (await publishAuthorities(environment)),
-  });
+  const rollover = rolloverJob(environment);
   const hasCaKeys = environment.signer instanceof FileSigner;
   // Nodes on a server's own address are reached with each operator's login.
   const hasSshKey = !Object.values(spec.members).some(({ address }) => hasPortBlock(address));
@@ -54,8 +51,9 @@ export async function rotateAfter(context: OffboardingContext, record: Offboardi
     shares: () => holdersTurn(context, { ...record, generation }),
     kits: async () => [],
   };
+  await writeOffboarding(store, { ...record, generation });
   for (const next of STEPS.slice(STEPS.indexOf(record.next))) {
-    await writeOffboarding(store, { ...record, generation, next });
+    await updateOffboarding(store, { next });
     const tasks = await steps[next]();
     if (tasks.length > 0) return tasks;
   }
@@ -96,7 +94,7 @@ async function holdersTurn(context: OffboardingContext, record: Offboarding): Pr
   if (edits.length > 0) return [...edits, 'Deploy that, and repeat this command.'];
   const entry = await entryOf(context);
   const isVerifying = (await readKeys(environment, spec))?.awaits_proof === true;
-  const pending = isVerifying ? entry.pending : null;
+  const pending = isVerifying || record.unanswered ? entry.pending : null;
   if (pending?.recipients.some(({ fingerprint }) => fingerprint === record.fingerprint))
     return [
       `An earlier rekey has a share for ${record.person}. Run \`npx quorate keys rekey ${environment.name} --cancel\`.`,
@@ -109,24 +107,25 @@ async function holdersTurn(context: OffboardingContext, record: Offboarding): Pr
   ];
   const share = await shareOf(pending ?? entry, pending ? 'pending' : 'in force');
   if (share === undefined) return waits();
+  const again = () => holdersTurn(context, { ...record, unanswered: false });
+  const note = (change: Partial<Offboarding>) => updateOffboarding(environment.store, change);
   if (round === 1) {
     const turn = await run(context, 'keys-rekey', rekeyJob(share));
-    return turn.made ? await holdersTurn(context, record) : waits(turn);
+    return turn.made ? await again() : waits(turn);
   }
-  if (pending && entry.kind === 'recovery') {
-    const turn = await run(context, 'keys-verify', verifySharesJob(share));
-    if (!turn.proven && share !== null) {
-      await run(context, 'keys-rotate-root', enterEarlyJob(share, turn.given === 1));
+  if (isVerifying) await note({ unanswered: true });
+  // Without the engine's verification, a root token shows whether the new shares are in use.
+  if (pending && (entry.kind === 'recovery' || !isVerifying)) {
+    const turn = await run(context, 'keys-verify', verifySharesJob(share)).catch(onCode(null, 'QRT-REKEY-LOST'));
+    if (isVerifying || turn?.proven !== false) await note({ unanswered: false });
+    if (turn === null || (turn.proven && entry.kind === 'unseal')) return await again();
+    if (!turn.proven) {
+      if (entry.kind === 'recovery' && share !== null)
+        await run(context, 'keys-rotate-root', enterEarlyJob(share, turn.given === 1));
       return waits(turn);
     }
   }
-  const turn = await run(context, 'keys-rotate-root', rotateRootJob(share, true));
-  if (turn.rotated === null) return waits(turn);
-  const { taken_meanwhile: meanwhile } = turn.rotated;
-  if (meanwhile.length > 0) {
-    context.progress(
-      `Warning: with the old keys, a snapshot taken during the rotation reveals the new ones: ${meanwhile.join(', ')}. Keep it from ${record.person}, or run \`npx quorate keys rotate ${environment.name} --root\` between two scheduled snapshots.`,
-    );
-  }
-  return [];
+  const { rotated, ...turn } = await run(context, 'keys-rotate-root', rotateRootJob(share, true));
+  await note({ unanswered: false, ...(rotated && { next: 'kits', exposing: rotated.taken_meanwhile }) });
+  return rotated ? [] : waits(turn);
 }

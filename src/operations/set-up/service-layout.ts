@@ -43,7 +43,10 @@ export function locationsOn({ address, user, port, host_key }: Host, environment
 }
 
 /** Whether a store or a state is in the environment's directory on the operations host. */
-export function isOnHost(location: StoreLocation | undefined, { environment, host }: Service): boolean {
+export function isOnHost(
+  location: StoreLocation | undefined,
+  { environment, host }: Pick<Service, 'environment' | 'host'>,
+): boolean {
   if (!isOnServer(location) || !location.directory.startsWith(`${layoutOf(environment).shared}/`)) return false;
   return isSameHost({ ...location, address: location.ssh, identity_file: null }, host);
 }

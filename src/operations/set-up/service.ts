@@ -7,6 +7,7 @@ import { nodeFile } from '../../image/index.js';
 import { hexSha256 } from '../../lib/index.js';
 import { type Host, QuorateError, reasonOf } from '../../schema/index.js';
 import { outputOf } from '../../terraform/synthesis.js';
+import { recordServiceUrl } from '../backup/records.js';
 import { isWebUrl } from '../routine/notify.js';
 import { Account, isSameHost, onHost, type SetUpContext, writeFile } from './accounts.js';
 import { asUser, type RemoteFile, textFile, updateDirectory } from './directory.js';
@@ -42,6 +43,8 @@ mkdir -p ${programs}; rm -f ${programs}/installed`;
       projectFile(context),
     ];
     await updateDirectory(shell, { path: home, user, files: settings, exclusive: ['urls'] }, () => undefined);
+    for (const id of [service.webhook_id, service.heartbeat_id])
+      if (id !== null) await recordServiceUrl(context.environment, id);
     await shell.run('label its keys', `if selinuxenabled 2> /dev/null; then restorecon -R ${home}/.ssh; fi`);
     const failure = await loginFailure(access, service.servers);
     if (failure) throw failure;

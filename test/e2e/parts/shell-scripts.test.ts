@@ -38,7 +38,7 @@ import { readFiles, readProcess } from '../../../src/operations/adopt/installati
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
 import { onBackupServer } from '../../../src/operations/kits/backups.js';
-import { findSurvivors } from '../../../src/operations/kits/survivors.js';
+import { assertLost } from '../../../src/operations/kits/survivors.js';
 import {
   hasBackupAccount,
   installBackupAccount,
@@ -252,7 +252,7 @@ async function setUpProduction(): Promise<void> {
   const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
   await settle(
     ...[backups.list(), backups.preserve(manifest, PATH), (await backups.archive(manifest)).toArray()],
-    findSurvivors({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'] }),
+    assertLost({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'], lost: [] }),
     checkOutsideHosts(partial({ configuration, project })),
   );
 }

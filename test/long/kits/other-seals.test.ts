@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sha256Of } from '../../../src/lib/index.js';
@@ -8,7 +8,7 @@ import { exitsWith, KitHolders } from '../../support/labs/kit-holders.js';
 import { Lab } from '../../support/labs/lab.js';
 
 test.concurrent.for(['peers', 'shamir'])(
-  'with Vault and the seal %s, an offboarding closes later snapshots to old kits, and the new kits restore',
+  'with Vault and the seal %s, an interrupted offboarding closes later snapshots to old kits, and the new kits restore',
   { timeout: 1_200_000 },
   async (seal, { onTestFinished }) => {
     const name = `kits-${randomUUID().slice(0, 6)}`;
@@ -34,6 +34,19 @@ test.concurrent.for(['peers', 'shamir'])(
     expect(await turn('alice')).toContain('Give all clients');
     expect(await run(`status ${name}`)).toContain('The keys that carol knows are not all replaced');
     expect(await turn('alice')).toContain('Round 1 of 2 has 1 of 2');
+    expect(await turn('bob')).toContain('Round 2 of 2 has 1 of 2');
+
+    // What a kill leaves between the engine's answer to the last share and custody's record of it.
+    const [entry, record] = [join(lab.store, 'custody/sealed/vault/entry'), join(lab.store, 'cluster/offboarding')];
+    const unrecorded = readFileSync(entry);
+    const { stdout: input } = await lab.quorate(['keys', 'decrypt', name, '--new', '--key', holders.key('alice')]);
+    await exitsWith(0, lab, ['keys', 'verify', name], { input });
+    writeFileSync(entry, unrecorded);
+    writeFileSync(record, JSON.stringify({ ...JSON.parse(readFileSync(record, 'utf8')), unanswered: true }));
+    if (seal === 'shamir') {
+      expect(await turn('bob')).toContain('Round 2 of 2 has 1 of 2');
+      expect(await turn('alice')).toContain('Round 1 of 2 has 1 of 2');
+    }
     expect(await turn('bob')).toContain('Round 2 of 2 has 1 of 2');
     const kits = dirname(/Give (\S+) to alice/.exec(await turn('alice'))?.[1] ?? 'missing/kit');
 

@@ -126,6 +126,7 @@ describe.runIf(HAS_RIG)('the worst day of a team on servers', { timeout }, () =>
       ([, line]) => line,
     );
     const old = [...servers];
+    const [survivor] = servers;
     // The jump host stays the way into the network.
     await team.run(team.jump, `systemctl disable --now ${SERVICE}; rm -rf ${SHARED} /var/lib/${SERVICE}`);
     for (const { name } of old.slice(1)) await team.rig.cutPower(name);
@@ -138,11 +139,25 @@ describe.runIf(HAS_RIG)('the worst day of a team on servers', { timeout }, () =>
     for (const server of old) await team.replace(server, await team.rent(`new${server.name}`));
     const sums = (dir: string) => team.run(backup, `cd ${dir}; find . -type f -exec sha256sum {} + | sort`);
 
-    const command = `${restoring.replace('--kit KITS', holders.options(kits.after, 'alice', 'bob').join(' '))} --yes`;
-    expect(await run(command, 1)).toContain(`there is a node on ${old[0]?.address}, whose`);
-    await team.rig.cutPower(old[0]?.name ?? '');
+    const unconfirmed = `${restoring.replace('--kit KITS', holders.options(kits.after, 'alice', 'bob').join(' '))} --yes`;
+    expect(await run(unconfirmed, 1)).toMatch(/may still exist: .*--lost store/s);
+    const command = `${unconfirmed} --lost store`;
+    const refusesWhileOldNodeRuns = async () => {
+      expect(await run(command, 1)).toContain(`there is a node on ${survivor.address}, whose`);
+      await team.rig.cutPower(survivor.name);
+    };
+    await refusesWhileOldNodeRuns();
     const backups = await sums(COPIES);
-    expect(await run(command)).toMatch(/Clients keep their CA.*the copy was restored.*the service runs.*^restored /ms);
+    const began = performance.now();
+    const first = lab.start('node_modules/.bin/quorate', command.split(' '), {
+      onLine: (line) => void (line === 'step 3 of 4: data' && process.kill(first.pid, 'SIGKILL')),
+    });
+    expect((await first.ended).text).toMatch(/Clients keep their CA.*step 3 of 4/s);
+    onLine(`the restore was killed after ${Math.round((performance.now() - began) / 1_000)} s`);
+    await team.rig.powerOn(survivor.name);
+    await team.rig.booted(survivor.name);
+    await refusesWhileOldNodeRuns();
+    expect(await run(command)).toMatch(/the copy was restored.*the service runs.*^restored /ms);
     await team.expectHealthy();
     await run(`${login.replace('NAME', 'alice')} ${password}`);
     expect(await run(`${configure.replace('npx ', 'node_modules/.bin/')} --auto-approve`)).toContain(

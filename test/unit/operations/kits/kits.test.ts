@@ -5,8 +5,10 @@ import { expect, test } from 'vitest';
 import { keysCommand } from '../../../../src/cli/keys.js';
 import { restoreCommand } from '../../../../src/cli/restore.js';
 import { encryptMessage, HolderKeys, keepSealCredentials, parseRecipients } from '../../../../src/custody/index.js';
+import { recordServiceUrl } from '../../../../src/operations/backup/records.js';
 import { readRecovery } from '../../../../src/operations/backup/recovery.js';
 import { LARGEST_KIT_BYTES, unpackKit } from '../../../../src/operations/kits/format.js';
+import { assertLost } from '../../../../src/operations/kits/survivors.js';
 import { extractOf } from '../../../../src/operations/kits/verify.js';
 import { missingEdits, offboardingOf, writeOffboarding } from '../../../../src/operations/offboard/record.js';
 import { adviceCheck } from '../../../../src/operations/routine/checks.js';
@@ -69,13 +71,17 @@ test("all kits together have the service's URL and the server CA, but no key for
   expect(text.match(/BEGIN [A-Z ]*PRIVATE KEY/g)).toHaveLength(1);
 });
 
-test('after a rekey or a new CA, the service names who needs a new kit', async () => {
+test('after a rekey, a new CA or a new URL, the service names who needs a new kit', async () => {
   const { environment, spec, rekey, exported } = await team();
   const advice = async () => {
     const status = { environment: 'test', nodes: [], recovery: await readRecovery(environment, spec) };
     return adviceCheck(status as never, { reboots: false, open: [] }, 0, 0);
   };
-  for (const change of [() => rekey('second'), () => environment.signer.addAuthorities()]) {
+  for (const change of [
+    () => rekey('second'),
+    () => environment.signer.addAuthorities(),
+    () => recordServiceUrl(environment, 'webhook-2'),
+  ]) {
     await exported();
     expect(await advice()).toMatchObject({ verdict: 'good' });
     await change();
@@ -110,4 +116,14 @@ test('an offboarding needs exactly one holder, waits until the stack has dropped
   ).toEqual([]);
   await writeOffboarding(environment.store, record);
   await expect(offboardingOf(environment, spec, 'bob', true)).rejects.toThrow('of Carol is not finished');
+});
+
+test('a store that cannot be read counts as lost only if the operator says so, and a readable one never', async () => {
+  const { dir, environment } = await team();
+  const search = (...lost: string[]) =>
+    assertLost({ project: dir, name: 'test', servers: [], operations: undefined, members: [], lost });
+  await expect(search('store')).rejects.toThrow('its store is in');
+  await environment.store.put('cluster/spec', Buffer.from('damaged'));
+  await expect(search()).rejects.toThrow('may still exist');
+  expect(await search('store')).toContainEqual(expect.stringMatching(/^old store: .*cluster\/spec/));
 });
