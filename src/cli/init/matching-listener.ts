@@ -48,9 +48,9 @@ function withTls(servers: readonly ListedServer[], { certFile, keyFile }: NonNul
     const at = [ownNameOf(server, servers), server.own, server.address].find(
       (one) => one && covers(certificate.names, one),
     );
-    // A name of all servers does not lead to the leader's own port.
-    const shared = names[0] && `https://${names[0]}:${server.found?.installation.api.port}`;
-    const apiAddress = balancerOf(server, servers) ?? at ?? ofCertificate.find((one) => !names.includes(one)) ?? shared;
+    // A name of all servers leads to any agent, which waits until its engine can forward.
+    const apiAddress =
+      balancerOf(server, servers) ?? at ?? ofCertificate.find((one) => !names.includes(one)) ?? names[0];
     return {
       ...(certificate.certFile !== certFile && { tlsCertFile: certificate.certFile }),
       ...(certificate.keyFile !== keyFile && { tlsKeyFile: certificate.keyFile }),
@@ -61,6 +61,7 @@ function withTls(servers: readonly ListedServer[], { certFile, keyFile }: NonNul
   const needed = (own: string) => [...names, ...(balancer && names.length > 0 ? [] : [own])].join(', ');
   return {
     hosts,
+    redirectsTo: hosts.map(({ apiAddress }) => apiAddress),
     cluster: [
       '// Each server keeps its own certificate, and whatever renews it.',
       `certificate: Certificate.onServers(${args.join(', ')}),`,
@@ -80,6 +81,7 @@ function withoutTls(servers: readonly ListedServer[], { api, isRemote }: Install
   );
   const url = proxy ?? urls[0];
   return {
+    redirectsTo: urls,
     hosts: urls.map((apiAddress) => (apiAddress === url ? {} : { apiAddress })),
     cluster: [
       "// The servers' listeners have no TLS. This is the URL that clients use.",

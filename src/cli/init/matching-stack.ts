@@ -5,7 +5,15 @@ import { configuredDependents, loopbackListenerOf } from '../../operations/adopt
 import { carryOver, leftBehind } from '../../operations/adopt/installation/carry-over.js';
 import type { Discovery } from '../../operations/adopt/installation/read.js';
 import { assertAlike } from '../../operations/adopt/installation/refusals.js';
-import { auditFilePath, type EngineOptions, needsSealPlugin, PORTS, sealNamed, visible } from '../../schema/index.js';
+import {
+  auditFilePath,
+  type EngineOptions,
+  needsSealPlugin,
+  PORTS,
+  redirectProblems,
+  sealNamed,
+  visible,
+} from '../../schema/index.js';
 import { type ListedServer, matchingListener } from './matching-listener.js';
 import { propertiesOf, sourceOf } from './source.js';
 
@@ -42,7 +50,7 @@ export function matchOf(servers: readonly ListedServer[]): Match | undefined {
   assertAlike(running);
   const { engine, seal, api, unit } = first.installation;
   const { options, cluster } = carryOver(first);
-  const listener = matchingListener(servers, first.installation);
+  const { redirectsTo, ...listener } = matchingListener(servers, first.installation);
   const written = [...new Set(running.flatMap(({ installation }) => installation.auditFiles))];
   const auditFiles = written.filter((file) => auditFilePath.safeParse(file).success);
   const loopbackListener = loopbackListenerOf(first.settings);
@@ -76,7 +84,11 @@ export function matchOf(servers: readonly ListedServer[]): Match | undefined {
         : 'All of its settings are carried over to stacks/prod.ts.',
       ...left.map((line) => `  ${line}`),
     ],
-    todo: [...listener.todo, ...credentialsTodo(first)],
+    todo: [
+      ...listener.todo,
+      ...credentialsTodo(first),
+      ...redirectProblems(redirectsTo, options).map(({ message, fix }) => `decide about redirects: ${message}. ${fix}`),
+    ],
   };
 }
 

@@ -131,7 +131,10 @@ function certifyAll(turn: Turn, { spec }: JobContext, reason: string): JobStep[]
   const others: JobStep = {
     step: { type: 'certify-others' },
     reason,
-    run: () => enrolSealServer(turn.environment).then(() => publishAuthorities(turn.environment)),
+    run: async () => {
+      await enrolSealServer(turn.environment);
+      await publishAuthorities(turn.environment);
+    },
   };
   return [...members, others];
 }

@@ -45,7 +45,7 @@ export function locationsOn({ address, user, port, host_key }: Host, environment
 /** Whether a store or a state is in the environment's directory on the operations host. */
 export function isOnHost(
   location: StoreLocation | undefined,
-  { environment, host }: Pick<Service, 'environment' | 'host'>,
+  { environment, host }: { readonly environment: string; readonly host: Host },
 ): boolean {
   if (!isOnServer(location) || !location.directory.startsWith(`${layoutOf(environment).shared}/`)) return false;
   return isSameHost({ ...location, address: location.ssh, identity_file: null }, host);

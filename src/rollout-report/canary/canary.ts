@@ -194,7 +194,7 @@ async function attempt<T>(client: EngineClient, ctx: Attempt<T>): Promise<Outcom
 
 async function follow<T>(location: string | null, ctx: Attempt<T>, sent: number): Promise<Outcome<T>> {
   const { policy, connect } = ctx;
-  if (location === null || !URL.canParse(location)) return { ok: false, error: 'http-307', tries: sent };
+  if (!location?.startsWith('http') || !URL.canParse(location)) return { ok: false, error: 'http-307', tries: sent };
   const leader = connect(new URL(location).origin);
   try {
     const outcome = await attempt(leader, { ...ctx, policy: { ...policy, redirects: policy.redirects - 1 } });

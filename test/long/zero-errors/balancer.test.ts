@@ -20,6 +20,7 @@ import { StockClients } from '../../support/stock-clients/stock-clients.js';
 const PEM = '/etc/ssl/vault.pem';
 /** A write is lost only if it meets the leader's gap twice, which most bare step-downs cause. */
 const PROVOCATIONS = 5;
+const AS_ERRORS = "responseHeaders: { 307: { Location: 'error:not-the-active-node' } }";
 
 describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { timeout: 1_200_000 }, () => {
   let team: Team;
@@ -85,9 +86,14 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
     expect(await checkHistory(recording.history)).toEqual({ result: 'Ok' });
   }
 
+  const stepDown = () => admin.stepDown().then(() => delay(STEP_DOWN_SLEEP + 2_000));
+  const warnings = () =>
+    Promise.all(
+      ['doctor', 'status'].map(async (name) => (await team.quorate(name)).text.includes('a second redirect')),
+    );
+
   /** Steps down until a write is lost, or often enough to expect one. */
   async function lostInBareStepDowns(): Promise<readonly string[]> {
-    const stepDown = () => admin.stepDown().then(() => delay(STEP_DOWN_SLEEP + 2_000));
     for (let attempt = 0; attempt < PROVOCATIONS; attempt += 1) {
       const { lost } = await stock.during(tcp, stepDown);
       if (lost.length > 0) return lost;
@@ -95,11 +101,11 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
     return [];
   }
 
-  test('lose writes of the Go client silently in a bare step-down, which doctor warns of', async () => {
+  test('lose writes of the Go client silently in a bare step-down, which doctor and status warn of', async () => {
     const lost = await lostInBareStepDowns();
     process.stdout.write(`lost in a bare step-down: ${lost.join(', ')}\n`);
     expect(new Set(lost.map((line) => line.split(' ')[0]))).toEqual(new Set(['go']));
-    expect((await team.quorate('doctor')).text).toContain('a second redirect');
+    expect(await warnings()).toEqual([true, true]);
   });
 
   test('see no failure in node step-down', () =>
@@ -111,19 +117,34 @@ describe.runIf(HAS_GO && HAS_RIG)('clients of HAProxy in TCP and HTTP mode', { t
   });
 
   test('see none in a change that restarts the engines', async () => {
-    team.edit("openbao('2.7.2')", "openbao('2.7.2', { maxRequestDuration: '2m' })");
+    team.edit("openbao('2.7.2')", `openbao('2.7.2', { maxRequestDuration: '2m', ${AS_ERRORS} })`);
     await expectNoFailure('restart', async () => {
       const text = await team.deployed(team.servers, 'openbao@2.7.2');
       expect(text.match(/^ +restart /gm)).toHaveLength(3);
     });
   });
 
+  test('get errors instead of losing writes, in bare step-downs and a crash, since that change turned redirects into errors', async () => {
+    const { lost, failures } = await stock.during(tcp, async () => {
+      for (let attempt = 0; attempt < PROVOCATIONS; attempt += 1) await stepDown();
+      const { leader } = await team.lab.status();
+      await team.onAll(`systemctl kill --signal=KILL 'quorate-*${leader}-engine.service'`);
+      const hasRecovered = () => team.lab.status().then((status) => status.healthy);
+      await expect.poll(hasRecovered, { timeout: 180_000 }).toBe(true);
+    });
+    process.stdout.write(`with redirects as errors: ${failures.length} failed, ${lost.length} lost\n`);
+    expect(failures).toContainEqual(expect.stringMatching(/^go .*redirect/));
+    expect(lost).toEqual([]);
+    expect(await warnings()).toEqual([false, false]);
+  });
+
   test('see none while all servers reboot', () => expectNoFailure('reboot', () => team.succeeds(team.lab, 'reboot')));
 
   test('lose no write in bare step-downs once the balancer leads redirects to the agents', async () => {
     team.edit(/(?<=apiAddress: '.*):8200/g, ':8205');
+    team.edit(AS_ERRORS, '');
     await team.deployed(team.servers, 'openbao@2.7.2');
     expect(await lostInBareStepDowns()).toEqual([]);
-    expect((await team.quorate('doctor')).text).not.toContain('a second redirect');
+    expect(await warnings()).toEqual([false, false]);
   });
 });

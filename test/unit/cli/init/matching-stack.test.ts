@@ -109,7 +109,7 @@ test.each([
   ['https://vN.test:8200', 'v1.test v2.test v3.test vault.test', 'v2.test', ['vault.test']],
   ['https://vault.test:8200', '*.test', 'https://vault.test:8200', ['vault.test']],
   ['https://127.0.0.1:8200', 'vN.test', 'v2.test', []],
-  ['https://10.0.0.N:8200', 'vault.test', 'https://vault.test:8200', ['vault.test']],
+  ['https://10.0.0.N:8200', 'vault.test', 'vault.test', ['vault.test']],
 ])('with api_addr %s and a certificate for %s, clients are redirected to %s', async (url, has, apiAddress, names) => {
   const servers = await three((n) => {
     const certificate = {
@@ -120,7 +120,8 @@ test.each([
     };
     return discovered(n, '', { apiAddr: url.replace('N', `${n}`), certificate });
   });
-  const { hosts, stack } = matched(...servers);
+  const { hosts, stack, todo } = matched(...servers);
+  expect(todo.join().includes('a second redirect')).toBe(apiAddress === url);
   expect([hosts[1], stack.client_tls?.names]).toEqual([{ tlsCertFile: '/tls/2.pem', apiAddress }, names]);
 });
 
