@@ -65,7 +65,7 @@ export async function reviewStack(
     const review = reviewSource(source, options);
     // The key is only needed when the plan has masked values.
     if (review.approval?.masked.length === 0 || plan.complaint !== null) return { plan, review };
-    const environment = plannedEnvironment(name, process.env);
+    const environment = plannedEnvironment(name, process.env, planning.run);
     const approvalKey = await approvalKeyOfStack(environment, (text) => process.stderr.write(`${text}\n`));
     return { plan, review: approvalKey === undefined ? review : reviewSource({ ...source, approvalKey }, options) };
   } catch (error) {

@@ -5,11 +5,9 @@ import { assetsDir, readImageInputs } from '../image/index.js';
 import {
   entrySize,
   imageDigestOf,
-  isInPlace,
-  isRehearsal,
   OUTSIDE,
   PORTS,
-  RESTORING,
+  runOptions,
   serverName,
   tcpPort,
   USUAL_ARCHITECTURE,
@@ -67,7 +65,7 @@ export class HaCluster extends Construct {
   }
 
   #declare(id: string, props: HaClusterProps): Pick<HaCluster, 'address' | 'url' | 'cluster'> {
-    const rehearsal = isRehearsal(process.env);
+    const rehearsal = runOptions(process.env).rehearsal;
     const stack = TerraformStack.of(this);
     const environment = environmentOf(stack, rehearsal);
     if (!rehearsal) keepRenamedState(stack);
@@ -170,7 +168,9 @@ export class HaCluster extends Construct {
       ...catalogueOf(plugins),
       ...(props.hook === undefined ? {} : { hook: hookOf(props.hook) }),
       ...(props.standbyOf !== undefined && { standbyOf: standbyOf(originalName(stack, props.standbyOf), environment) }),
-      ...((isInPlace(process.env) || process.env[RESTORING] === environment) && { standbyOf: OUTSIDE }),
+      ...((runOptions(process.env).inPlace || runOptions(process.env).restoring === environment) && {
+        standbyOf: OUTSIDE,
+      }),
       allowUnknownVersionPair: props.allowUnknownVersionPair ?? false,
       members: {},
       ...(placement.hosts && { hosts: placement.hosts }),

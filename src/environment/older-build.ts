@@ -1,6 +1,5 @@
 import { type Build, deployedBy, isOlderBuild, THIS_BUILD } from '../cluster/index.js';
-import { ALLOW_OLDER } from '../platforms/index.js';
-import { QuorateError } from '../schema/index.js';
+import { QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
 /**
@@ -9,13 +8,13 @@ import type { Environment } from './environment.js';
  * @throws QuorateError `QRT-OLDER-QUORATE`
  */
 export async function assertNotOlder({ name, store }: Pick<Environment, 'name' | 'store'>): Promise<void> {
-  if (process.env[ALLOW_OLDER] === name) return;
+  if (runOptions(process.env).allowOlder === name) return;
   const last = await deployedBy(store);
   if (!last || !isOlderBuild(THIS_BUILD, last)) return;
   throw new QuorateError(
     'QRT-OLDER-QUORATE',
     `${name} was last deployed with Quorate ${describe(last)}, and this is the older ${describe(THIS_BUILD)}`,
-    `Nothing was changed. Pull the project and install its packages (\`npm ci\`). To use this version anyway, add --allow-older to \`quorate deploy\`, or set ${ALLOW_OLDER}=${name} for any command, cdktf or Terraform. A deploy may then replace every machine with one that has an older agent.`,
+    `Nothing was changed. Pull the project and install its packages (\`npm ci\`). To use this version anyway, add --allow-older to \`quorate deploy\`, or set ${RUN_VARIABLES.allowOlder}=${name} for any command, cdktf or Terraform. A deploy may then replace every machine with one that has an older agent.`,
   );
 }
 

@@ -11,4 +11,4 @@ export {
 export type { Faults, Hosting, ListedMachine, Machine, PlatformClient, ServerFindings, Stray } from './client.js';
 export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
-export { ALLOW_OLDER, DELETED_SERVERS, DEPLOYING, REBUILD_STATE } from './variables.js';
+export { DELETED_SERVERS } from './variables.js';

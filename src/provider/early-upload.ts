@@ -1,7 +1,7 @@
 import { runtimeFor } from '../image/index.js';
 import { acquireBinaries } from '../operations/deploy/bake-image.js';
-import { DEPLOYING, type DeclaredImage } from '../platforms/index.js';
-import { hasPortBlock, providerMayApply, USUAL_ARCHITECTURE } from '../schema/index.js';
+import type { DeclaredImage } from '../platforms/index.js';
+import { hasPortBlock, providerMayApply, runOptions, USUAL_ARCHITECTURE } from '../schema/index.js';
 import type { Deployment } from './deployment.js';
 
 /** That of the latest plan, if this process plans for `quorate deploy` and will also apply. */
@@ -9,7 +9,7 @@ let planned: Deployment | undefined;
 
 /** Notes the plan for {@link uploadEarly}. */
 export function planUpload(provider: Deployment): void {
-  if (process.env[DEPLOYING] === '1' && providerMayApply(process)) planned = provider;
+  if (runOptions(process.env).deploying && providerMayApply(process)) planned = provider;
 }
 
 /** Starts to upload the planned machines' programs. A failure only costs time, because the apply sends what is missing. */

@@ -4,7 +4,7 @@ import { ClientAccess } from '../drivers/index.js';
 import { assertNotRunning, type Endpoint } from '../operations/deploy/existing-cluster.js';
 import { assertMayBegin, type FirstDeploy } from '../operations/deploy/first-deploy.js';
 import { checkStoreIsDurable } from '../operations/deploy/store-check.js';
-import { ipOf, isInPlace, PORTS, QuorateError, reasonOf } from '../schema/index.js';
+import { ipOf, PORTS, QuorateError, reasonOf, runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
@@ -60,7 +60,12 @@ const onServers = z.looseObject({
 async function checkFirewalls({ provider, signal, warn }: Context, name: string): Promise<void> {
   const environment = provider.environment(name);
   const machines = provider.run.hostedMachines.filter((one) => one.environment === name);
-  if (machines.length === 0 || provider.run.hasApplied || isInPlace(process.env) || (await readSpec(environment.store)))
+  if (
+    machines.length === 0 ||
+    provider.run.hasApplied ||
+    runOptions(process.env).inPlace ||
+    (await readSpec(environment.store))
+  )
     return;
   const { hosting } = await environment.clientAt({ type: 'hosts' });
   const ipOfServer = ({ node_addresses: [first = ''] }: (typeof machines)[number]) => ipOf(first);

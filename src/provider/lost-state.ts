@@ -2,8 +2,7 @@
 import { type ClusterSpec, OpStateStore, readSpec } from '../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
-import { REBUILD_STATE } from '../platforms/index.js';
-import { deployCommand, QuorateError } from '../schema/index.js';
+import { deployCommand, QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { ensureIdentity } from '../state/index.js';
 import type { Deployment } from './deployment.js';
@@ -15,7 +14,7 @@ type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /** Whether the operator has allowed this run to move the cluster to machines that the state knows. */
 export function mayRebuildState(environment: string): boolean {
-  return process.env[REBUILD_STATE] === environment;
+  return runOptions(process.env).rebuildState === environment;
 }
 
 /** The error for a state that is empty, or older than the store. @param evidence a clause about the state */
@@ -23,7 +22,7 @@ export function outdatedState(environment: string, evidence: string): QuorateErr
   return new QuorateError(
     'QRT-STATE-OUTDATED',
     `this is not the current Terraform state of ${environment}: ${evidence}`,
-    `Nothing was changed. Correct the backend, or bring back the state that the last deploy used. If that state is lost, \`${deployCommand(environment)} --rebuild-state\` moves the cluster to new machines (plain Terraform: ${REBUILD_STATE}=${environment}). A new environment needs its own name and store.`,
+    `Nothing was changed. Correct the backend, or bring back the state that the last deploy used. If that state is lost, \`${deployCommand(environment)} --rebuild-state\` moves the cluster to new machines (plain Terraform: ${RUN_VARIABLES.rebuildState}=${environment}). A new environment needs its own name and store.`,
   );
 }
 

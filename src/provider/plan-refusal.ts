@@ -3,8 +3,8 @@
 import { type ClusterSpec, type Desired, desiredOf, type Observed } from '../cluster/index.js';
 import { observeForPlan } from '../operations/deploy/plan-observation.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
-import { DEPLOYING } from '../platforms/index.js';
 import type { EngineRelease } from '../schema/index.js';
+import { runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
@@ -30,7 +30,7 @@ export async function refuseEarly(ctx: Context): Promise<boolean> {
     provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
   if (!current) return false;
   const spec = knownSpec(config, prior ?? current.spec);
-  const deploys = process.env[DEPLOYING] === '1';
+  const deploys = runOptions(process.env).deploying;
   if (current.observation) {
     const desired = plannedDesired(config, spec);
     const observed = withReleases(current.observation.observed, [

@@ -78,9 +78,9 @@ export async function isStillWanted({ store }: Environment, machineId: string): 
  * @throws QuorateError `QRT-SEAL-IN-USE`
  */
 export async function assertSealUnneeded(environment: Environment, server: string): Promise<void> {
-  const observed = await observeCluster(environment);
-  if (!observed) return;
-  const { custody, opState, nodes, cluster } = observed.observation.observed;
+  const { observation } = (await observeCluster(environment)) ?? {};
+  if (!observation) return;
+  const { custody, opState, nodes, cluster } = observation.observed;
   if (opState.dissolved || custody.state === 'archived' || !('clusterId' in custody)) return;
   const sealedBy = new Map(nodes.map(({ id, report }) => [id, report?.sealType]));
   const members = cluster?.membership?.servers.map(({ id }) => sealedBy.get(id)) ?? [];

@@ -15,6 +15,7 @@ export * from './plugin.js';
 export * from './redirects.js';
 export * from './release-data.js';
 export { terraformToolOf } from './resources/provider.js';
+export * from './run-options.js';
 export * from './seal-plugin.js';
 export * from './seconds.js';
 export * from './set-up.js';

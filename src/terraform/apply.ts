@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { recordApply } from '../environment/index.js';
 import type { CommandIO } from '../lib/index.js';
 import { type PlanMask, planMaskOf } from '../review/index.js';
-import { APPROVED_BY, PROGRESS_FILE } from '../schema/index.js';
+import { APPROVED_BY, PROGRESS_FILE, type RunOptions, runVariables } from '../schema/index.js';
 import { FileTail, runTerraform } from './run.js';
 import type { StackPlan } from './stack-plan.js';
 
@@ -83,7 +83,7 @@ export async function applyPlan(
   view: ApplyView,
   onInterrupt: () => void,
   approved?: string,
-  variables: Readonly<Record<string, string>> = {},
+  options: RunOptions = {},
 ): Promise<Applied> {
   const started = performance.now();
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-progress-'));
@@ -120,7 +120,11 @@ export async function applyPlan(
   try {
     const args = ['apply', '-input=false', '-json', plan.file];
     const { provider, dir } = plan;
-    const own = { ...variables, [PROGRESS_FILE]: file, ...(approved !== undefined && { [APPROVED_BY]: approved }) };
+    const own = {
+      ...runVariables(options),
+      [PROGRESS_FILE]: file,
+      ...(approved !== undefined && { [APPROVED_BY]: approved }),
+    };
     const env = { ...own, ...(await provider.variablesToApply()) };
     const onStart = (pid: number) => {
       provider.handOver(pid, own);

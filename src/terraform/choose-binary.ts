@@ -3,7 +3,7 @@ import { deployedWith } from '../cluster/index.js';
 import { acquireOpenTofu, describeProgress, findPrograms, OPENTOFU } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
 import { interruptible, processIO } from '../lib/index.js';
-import { plannedEnvironment } from '../schema/index.js';
+import { plannedEnvironment, type RunOptions } from '../schema/index.js';
 import { terraformBinary } from './run.js';
 
 const VARIABLE = 'TERRAFORM_BINARY_NAME';
@@ -38,9 +38,9 @@ async function lastTool(cwd: string, name: string) {
  * @returns whether the choice has changed
  * @throws QuorateError `QRT-TERRAFORM` when it cannot be downloaded
  */
-export async function chooseTerraform(cwd: string, name: string | null): Promise<boolean> {
+export async function chooseTerraform(cwd: string, name: string | null, run?: RunOptions): Promise<boolean> {
   const before = terraformBinary();
-  const environment = name && plannedEnvironment(name, process.env);
+  const environment = name && plannedEnvironment(name, process.env, run);
   const program = (await terraformFor(cwd, environment, process.env)) ?? (await ownOpenTofu());
   if (program !== before) process.env[VARIABLE] = program;
   return program !== before;

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { mirroredScript } from '../distribution/index.js';
 import { passwordAccess } from '../lib/index.js';
-import { type HandOver, providerMayApply, SERVES_PROCESS } from '../schema/index.js';
+import { type HandOver, providerMayApply, type RunOptions, runVariables, SERVES_PROCESS } from '../schema/index.js';
 import { PROVIDER } from '../schema/resources/index.js';
 
 const REATTACH = 'TF_REATTACH_PROVIDERS';
@@ -29,6 +29,12 @@ interface Running {
 /** One process of Quorate's provider for `terraform plan`, `show` and `apply`, which would start it six times. */
 export class RunningProvider {
   #running: Running | undefined;
+  /** Terraform gets them too, in case it starts a provider itself. */
+  readonly #options: Readonly<Record<string, string>>;
+
+  constructor(options?: RunOptions) {
+    this.#options = runVariables(options);
+  }
 
   /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */
   start(dir: string): void {
@@ -37,7 +43,7 @@ export class RunningProvider {
     const of = script !== null && existsSync(script) ? `${script} ${statSync(dir).ino}` : undefined;
     if (of === this.#running?.of) return;
     void this.end();
-    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, dir) };
+    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, dir, this.#options) };
   }
 
   /**
@@ -51,19 +57,19 @@ export class RunningProvider {
     return await this.#reattach();
   }
 
-  /** Variables with which Terraform uses it. Without any, Terraform starts the provider itself. */
+  /** Variables with which Terraform uses it. If it does not run, Terraform starts the provider itself. */
   async variables(dir: string): Promise<Readonly<Record<string, string>>> {
     this.start(dir);
     return await this.#reattach();
   }
 
   /**
-   * The same for the apply of its plan, which has to {@link handOver} then. None if its files are gone.
+   * The same for the apply of its plan, which has to {@link handOver} then. It is not used if its files are gone.
    */
   async variablesToApply(): Promise<Readonly<Record<string, string>>> {
     const { child, script = '' } = this.#running ?? {};
     const serves = child?.exitCode === null && child.signalCode === null && existsSync(script);
-    return serves && providerMayApply(process) ? await this.#reattach() : {};
+    return serves && providerMayApply(process) ? await this.#reattach() : this.#options;
   }
 
   /** Says that the review has accepted the plan. The sign is a space, which the providers of earlier releases ignore. */
@@ -80,10 +86,11 @@ export class RunningProvider {
   async #reattach(): Promise<Readonly<Record<string, string>>> {
     const { child, socket } = this.#running ?? {};
     const path = await socket;
-    if (!path) return {};
+    if (!path) return this.#options;
     // `Test` keeps Terraform from ending the process.
     const running = { Protocol: 'grpc', ProtocolVersion: 6, Pid: child?.pid, Test: true };
     return {
+      ...this.#options,
       [REATTACH]: JSON.stringify({ [PROVIDER.source]: { ...running, Addr: { Network: 'unix', String: path } } }),
     };
   }
@@ -112,7 +119,7 @@ function versionIn(dir: string): string | null {
   }
 }
 
-function launch(script: string, dir: string, env: NodeJS.ProcessEnv = {}): Omit<Running, 'of' | 'script'> {
+function launch(script: string, dir: string, env: NodeJS.ProcessEnv): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
     cwd: dir,
     env: { ...process.env, ...passwordAccess(), ...env, [SERVES_PROCESS]: String(process.pid) },

@@ -10,7 +10,7 @@ import {
 } from '../environment/index.js';
 import type { StoredObject } from '../platforms/index.js';
 import { isRefusal, type PlanError, parseJson, planMaskOf } from '../review/index.js';
-import { environmentName, hasCode, plannedEnvironment } from '../schema/index.js';
+import { environmentName, hasCode, plannedEnvironment, type RunOptions } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
 import { ownErrors, ownWarnings, planErrors } from './diagnostics.js';
 import { toBeReviewed } from './large-plan.js';
@@ -50,6 +50,8 @@ export interface PlanOptions extends VariableOptions {
   /** Directory that the command was called in. */
   readonly cwd: string;
   readonly note: (text: string) => void;
+  /** For the constructs and the provider, also during the apply. @default those of this process */
+  readonly run?: RunOptions;
   /** Whether to plan the destruction of everything in the stack. @default false */
   readonly destroy?: boolean;
   /** Addresses of resources that Terraform is told to replace. @default none */
@@ -75,13 +77,13 @@ export interface PlanOptions extends VariableOptions {
  */
 export async function planStack(name: string, options: PlanOptions): Promise<StackPlan> {
   // Without a project there is nothing to download a program for: synthesis says so.
-  const { cwd } = options;
-  if (hasStacks(cwd)) await chooseTerraform(cwd, name);
-  const environment = plannedEnvironment(name, process.env);
+  const { cwd, run } = options;
+  if (hasStacks(cwd)) await chooseTerraform(cwd, name, run);
+  const environment = plannedEnvironment(name, process.env, run);
   const isKnown = hasStacks(cwd) && environmentName.safeParse(environment).success;
   const paths = isKnown ? environmentPaths(findProjectDir(cwd), originalName(cwd, environment)) : undefined;
   if (paths) await awaitOrphanedApply(paths, environment, options.note);
-  const plan = await withProvider((provider) => {
+  const plan = await withProvider(run, (provider) => {
     startEarly(provider, cwd, name);
     return planProject(name, options, provider);
   });
@@ -94,14 +96,17 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
  */
 export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = {}): Promise<StackPlan> {
-  return withProvider((provider) => planDir(stack, options, provider));
+  return withProvider(options.run, (provider) => planDir(stack, options, provider));
 }
 
 /** A plan whose `dispose` leaves the provider running. */
 type Planned = Omit<StackPlan, 'provider'>;
 
-async function withProvider(plan: (provider: RunningProvider) => Promise<Planned>): Promise<StackPlan> {
-  const provider = new RunningProvider();
+async function withProvider(
+  run: RunOptions | undefined,
+  plan: (provider: RunningProvider) => Promise<Planned>,
+): Promise<StackPlan> {
+  const provider = new RunningProvider(run);
   try {
     const planned = await plan(provider);
     const dispose = () => {

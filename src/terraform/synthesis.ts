@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
 import { findProjectDir, originalName, stackName } from '../environment/index.js';
 import { ownFrames } from '../lib/index.js';
-import { environmentName, maskShapes, QuorateError, reasonOf } from '../schema/index.js';
+import { environmentName, maskShapes, QuorateError, type RunOptions, reasonOf, runVariables } from '../schema/index.js';
 import { chooseTerraform } from './choose-binary.js';
 import { privateDir } from './private-directory.js';
 
@@ -39,6 +39,8 @@ export interface SynthesisOptions {
   readonly output?: string;
   /** Environment variables of the project's program. @default those of this process */
   readonly env?: NodeJS.ProcessEnv;
+  /** @default those in its variables */
+  readonly run?: RunOptions;
 }
 
 const projectFile = z.object({
@@ -101,6 +103,7 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
     env: {
       NODE_OPTIONS,
       ...withoutVariables(env),
+      ...runVariables(options.run),
       ...(env[APP_NODE_OPTIONS] && { NODE_OPTIONS: env[APP_NODE_OPTIONS] }),
       [RELEASES_FILE]: releasesFile,
       CDKTF_OUTDIR: output,
@@ -116,7 +119,8 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   scratch.remove();
   const printed = run.all?.trim() ?? '';
   if (run.exitCode !== 0) {
-    if (ASKS_FOR_VERSION.test(printed) && (await chooseTerraform(cwd, name))) return synthesise(cwd, name, options);
+    if (ASKS_FOR_VERSION.test(printed) && (await chooseTerraform(cwd, name, options.run)))
+      return synthesise(cwd, name, options);
     throw new SynthesisFailure(
       `the project's CDKTF app failed (\`${app}\`, exit ${run.exitCode ?? run.signal ?? 'unknown'}):\n${maskShapes(ownFrames(printed, root))}`,
       releases,

@@ -17,11 +17,11 @@ import { preflight } from '../../operations/adopt/preflight/preflight.js';
 import type { Preparation } from '../../operations/job/job.js';
 import { type ForeseenStep, foresee, runOperation } from '../../operations/job/run.js';
 import { MachineRegistry } from '../../platforms/index.js';
-import { type Host, IN_PLACE, ipOf, QuorateError } from '../../schema/index.js';
+import { type Host, ipOf, QuorateError } from '../../schema/index.js';
 import { configurationOf } from '../../terraform/synthesis.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoCommand, type DayTwoOptions, deployed, renderSteps, runDayTwo } from '../day-two.js';
-import { deployAsStep } from '../deploy.js';
+import { deployAsStep, type StepOptions } from '../deploy/phases.js';
 import { lockingReleases } from '../engine/lock.js';
 import { serversIn } from '../host-logins.js';
 import type { ShareInput } from '../unseal/read-share.js';
@@ -135,9 +135,7 @@ async function begin(run: Run, { configuration, servers }: Stack): Promise<void>
   if (!options.yes) await confirm(io, name, 'the takeover');
   await prepare();
   await new OpStateStore(environment.store).update((opState) => ({ ...opState, inPlace: record }));
-  // The constructs and the provider read it, in other processes.
-  process.env[IN_PLACE] = '1';
-  await deploy(run).finally(() => delete process.env[IN_PLACE]);
+  await deploy(run, { inPlace: true });
   await takeOver(run, record, { isOurs: false, isApproved: true });
 }
 
@@ -184,8 +182,8 @@ function showPlan(
   else io.note(text);
 }
 
-async function deploy({ io, name }: Run): Promise<void> {
-  if (await deployAsStep(io, name)) return;
+async function deploy({ io, name }: Run, options: StepOptions = {}): Promise<void> {
+  if (await deployAsStep(io, name, options)) return;
   throw new QuorateError(
     'QRT-ADOPT',
     `the deploy of ${name} did not succeed, see above. Clients are still served`,

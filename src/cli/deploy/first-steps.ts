@@ -5,7 +5,7 @@ import type { ClusterSpec } from '../../cluster/index.js';
 import { findProjectDir, sharedStateOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { unnamedServers } from '../../operations/status/endpoint.js';
-import { isRehearsal, PORTS } from '../../schema/index.js';
+import { PORTS, REHEARSAL_SUFFIX } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
@@ -41,7 +41,7 @@ export async function firstSteps(
       : ['Get the first admin token:', token];
   const login = [`\n${title}`, ...steps.map((line) => `  ${line}`)];
   // A local copy is thrown away.
-  if (isRehearsal(env)) return login;
+  if (name.endsWith(REHEARSAL_SUFFIX)) return login;
   // The set-up of an operations host ends with its own list.
   if (hasSetUp) return [...clientAddresses(spec), ...login];
   const stateFile = stateFileOf(plan);

@@ -1,7 +1,7 @@
-import { type CommandIO, drawsLists, wrap } from '../../lib/index.js';
-import type { Review } from '../../review/index.js';
+import { type CommandIO, drawsLists, processIO, wrap } from '../../lib/index.js';
+import { githubContext, postApplyResult, type Review } from '../../review/index.js';
 import { type Applied, awaitedBy } from '../../terraform/apply.js';
-import { EXIT } from '../exit.js';
+import { EXIT, printError } from '../exit.js';
 
 /** How a deploy ended. */
 export type DeployResult = 'applied' | 'nothing' | 'refused' | 'failed';
@@ -14,6 +14,12 @@ const EXIT_CODES: Readonly<Record<DeployResult, number>> = {
   failed: EXIT.failed,
 };
 
+/** How the move to the operations host ended, and what is left to do. */
+export interface SetUpResult {
+  readonly failure: string | null;
+  readonly lines: readonly string[];
+}
+
 interface Deployed {
   readonly name: string;
   readonly review: Review;
@@ -22,8 +28,8 @@ interface Deployed {
   readonly isLab: boolean;
   /** Lines that end the first successful deploy of an environment. @default none */
   readonly firstSteps?: readonly string[];
-  /** How the move to the operations host ended, and what is left to do. @default there was none */
-  readonly setUp?: { readonly failure: string | null; readonly lines: readonly string[] } | undefined;
+  /** @default there was no move */
+  readonly setUp?: SetUpResult | undefined;
   readonly applied: Applied | undefined;
   /** Outputs that are not sensitive, by name. */
   readonly outputs: Applied['outputs'];
@@ -117,4 +123,17 @@ function nextOf({
     `  eval "$(npx quorate env ${environment})"`,
     ...(isLab ? [course] : []),
   ];
+}
+
+/** Posts the result to the pull request. If that fails, the error is printed and the deploy still counts as applied. */
+export async function postResult(review: Review, { succeeded, seconds, log, errors }: Applied): Promise<void> {
+  try {
+    const awaited = errors.map(awaitedBy).find(Boolean) ?? undefined;
+    const result = { review, succeeded, awaited, duration: seconds, output: log };
+    const posted = await postApplyResult(result, githubContext(process.env));
+    const where = posted.reason ?? `pull request ${posted.pullRequest}: comment ${posted.comment}`;
+    processIO.note(where);
+  } catch (error) {
+    printError(error);
+  }
 }

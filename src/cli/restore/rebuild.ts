@@ -12,12 +12,12 @@ import { type StoreExtract, writeExtract } from '../../operations/kits/extract.j
 import { type Progress, restoreDirectory, STEPS, writeProgress } from '../../operations/kits/progress.js';
 import type { ChosenShares } from '../../operations/kits/verify.js';
 import { takeSnapshotJob } from '../../operations/snapshots/take.js';
-import { onCode, QuorateError, RESTORING, type SnapshotManifest } from '../../schema/index.js';
+import { onCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { SnapshotDir } from '../../snapshots/index.js';
 import { configurationStacks } from '../../terraform/configuration-stacks.js';
 import { stackDir } from '../../terraform/synthesis.js';
 import { deployed } from '../day-two.js';
-import { deployAsStep } from '../deploy.js';
+import { deployAsStep, type StepOptions } from '../deploy/phases.js';
 import type { Target } from './target.js';
 
 /** A restore that may begin or continue. Secret. */
@@ -59,7 +59,7 @@ export class Rebuild {
     const from = approved.progress;
     const steps = {
       store: () => this.#createStore(approved),
-      machines: () => this.#createMachines(),
+      machines: () => this.#deploy({ restoring: this.target.name }),
       data: () => this.#restoreData(approved),
       'set-up': () => this.#deploy({ isLast: true }),
     };
@@ -88,12 +88,6 @@ export class Rebuild {
     if (credentialsId && credentials) await keepSealCredentials(environment.working, credentialsId, credentials);
   }
 
-  async #createMachines(): Promise<void> {
-    // The constructs read it during synthesis, in another process.
-    process.env[RESTORING] = this.target.name;
-    await this.#deploy({ isLast: false }).finally(() => delete process.env[RESTORING]);
-  }
-
   async #restoreData({ progress: { manifest }, extract, shares, verified, beforeData }: Approved): Promise<void> {
     const { environment, spec } = await deployed(this.io.cwd, this.target.stack);
     await beforeData?.(Object.values(spec.members).map(({ address }) => address));
@@ -120,7 +114,7 @@ export class Rebuild {
     });
   }
 
-  async #deploy(options: { readonly isLast: boolean }): Promise<void> {
+  async #deploy(options: StepOptions): Promise<void> {
     if (await deployAsStep(this.io, this.target.stack, options)) return;
     throw new QuorateError(
       'QRT-NOT-REACHED',

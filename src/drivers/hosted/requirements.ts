@@ -4,10 +4,10 @@ import {
   BLOCK_PORTS,
   hasPortBlock,
   ipOf,
-  isInPlace,
   type KeyWrapping,
   PORTS,
   QuorateError,
+  runOptions,
   SERVICES_HOME,
   TPM_DEVICE,
   WRAPPING_PACKAGES,
@@ -109,7 +109,7 @@ function forServices({
   addresses,
   port = PORTS.api,
   loopbackPort = port,
-  adopts = isInPlace(process.env),
+  adopts = runOptions(process.env).inPlace,
 }: HostRequirements): string {
   const taken = adopts ? [] : [...new Set([port, loopbackPort])];
   const ip = ipOf(addresses[0] ?? '');

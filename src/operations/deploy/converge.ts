@@ -17,7 +17,7 @@ import { ensureStaticSealKey, sealCredentials, storageCredentials } from '../../
 import { type Environment, tryPlanningAccess, untilVirtualIpIsHeld, withCluster } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { versionTrial } from '../../sandbox/index.js';
-import { credentialsIdOf, hasCode, isService, REPAIR_ONLY, terraformToolOf } from '../../schema/index.js';
+import { credentialsIdOf, hasCode, isService, runOptions, terraformToolOf } from '../../schema/index.js';
 import { renewNamesCertificate } from '../certificates/names-certificate.js';
 import { operate } from '../job/operate.js';
 import { measured } from '../measure/measured.js';
@@ -61,7 +61,7 @@ export async function convergeCluster(
       const context = { access, spec, lock, signal: operation.signal, progress };
       await discardSnapshots(context, strandedSnapshots);
       const converged = await measured({ environment, access, spec, operation, progress }, (follow) =>
-        converge({ ...context, journal, follow, until, tryVersion, isRepair: process.env[REPAIR_ONLY] === '1' }),
+        converge({ ...context, journal, follow, until, tryVersion, isRepair: runOptions(process.env).repairOnly }),
       ).catch(async (error: unknown) => {
         // A sweep was refused. The next plan has to list the snapshots.
         if (hasCode(error, 'QRT-SNAPSHOT-LAST-COPY')) await collectSnapshots(context);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import type { Environment } from '../../environment/index.js';
-import { BACKEND_OVERRIDE, QuorateError, REPAIR_ONLY } from '../../schema/index.js';
+import { BACKEND_OVERRIDE, QuorateError, runOptions } from '../../schema/index.js';
 import { SET_UP_RESOURCES } from './only-replaces.js';
 
 const DOCUMENT = 'last-deploy';
@@ -47,7 +47,7 @@ export async function keepLastDeploy({ working }: Environment, dir: string): Pro
     return false;
   }
   const document: z.infer<typeof kept> = { schema: 1, when: new Date().toISOString(), files: packed };
-  if (process.env[REPAIR_ONLY] === '1') document.repeated = true;
+  if (runOptions(process.env).repairOnly) document.repeated = true;
   await working.write(DOCUMENT, document);
   return true;
 }

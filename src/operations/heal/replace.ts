@@ -4,7 +4,7 @@ import { providerPackage, writeImpliedMirror } from '../../distribution/index.js
 import { type Environment, findProjectDir } from '../../environment/index.js';
 import { assetsDir } from '../../image/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { deployCommand, isService, QuorateError, REPAIR_ONLY } from '../../schema/index.js';
+import { deployCommand, isService, QuorateError } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { chooseTerraform } from '../../terraform/choose-binary.js';
 import { planIn, type StackPlan } from '../../terraform/stack-plan.js';
@@ -62,7 +62,7 @@ export async function replaceMachines(
       new LinesView(note),
       () => undefined,
       `as for the deploy of ${when}, repeated`,
-      { [REPAIR_ONLY]: '1' },
+      { repairOnly: true },
     );
     for (const problem of applied.problems) note(problem);
     note(`${stack.name}: ${applied.succeeded ? 'applied' : 'failed'} after ${applied.seconds.toFixed(0)} s`);

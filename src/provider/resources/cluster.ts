@@ -78,58 +78,60 @@ export const cluster = defineResource(quorateCluster).handledBy({
   create: async (ctx) => ({ id: ctx.config.environment, ...(await apply(ctx, null)) }),
   update: async (ctx) => await apply(ctx, ctx.prior, ctx.prior.stranded_snapshots ?? []),
   read: async ({ provider, prior, warn }) => {
-    const observed = await observeForPlan(provider.environment(prior.environment));
-    if (observed) provider.run.observations.set(prior.environment, observed);
-    await assertCurrentStore(provider.environment(prior.environment), observed?.observation ?? undefined);
+    const current = await observeForPlan(provider.environment(prior.environment));
+    if (current) provider.run.observations.set(prior.environment, current);
+    await assertCurrentStore(provider.environment(prior.environment), current?.observation ?? undefined);
     // A state from before the protection was switched on must not get around it.
-    const protection = observed?.spec.deletion_protection ? { deletion_protection: true } : {};
-    const verdict = observed?.observation ? isConverged(observed.spec, observed.observation) : 'unknown';
-    if (!observed?.observation || verdict === 'unknown') {
-      warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(observed));
+    const protection = current?.spec.deletion_protection ? { deletion_protection: true } : {};
+    const verdict = current?.observation ? isConverged(current.spec, current.observation) : 'unknown';
+    if (!current?.observation || verdict === 'unknown') {
+      warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(current));
       return { ...protection, membership_plan: null };
     }
+    const { spec, observation, special } = current;
+    const { secured, opState, cluster: running } = observation.observed;
     // The login for plans only exists once the cluster is secured, and never on standby machines.
-    const lacksLogin = observed.as === 'deployer' && observed.observation.observed.secured;
+    const lacksLogin = current.as === 'deployer' && secured;
     if (lacksLogin) warn(...noPlanningLogin(prior.environment));
-    const due = await namesCertificateDue(provider.environment(prior.environment), observed.spec);
-    const isLeftOver = verdict && isOfFailedDeploy(observed.spec, prior);
-    const stranded = observed.observation.observed.opState.strandedSnapshots;
+    const due = await namesCertificateDue(provider.environment(prior.environment), spec);
+    const isLeftOver = verdict && isOfFailedDeploy(spec, prior);
+    const stranded = opState.strandedSnapshots;
     // A failover gives standby machines a cluster without Terraform.
-    const arrived = observed.observation.observed.cluster?.clusterId;
+    const arrived = running?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
     return {
       ...cluster_id,
       ...protection,
       // After `adopt --leave` the nodes have no cluster, and nothing to protect.
-      ...(awaitsTakeover(observed.observation.observed) && { cluster_id: '', deletion_protection: false }),
-      ...restoredSince(prior, observed.spec, observed.observation),
-      ...reinstatedSince(prior, observed.observation),
-      ...restoredFromEscrow(prior, observed.spec, observed.observation),
+      ...(awaitsTakeover(observation.observed) && { cluster_id: '', deletion_protection: false }),
+      ...restoredSince(prior, spec, observation),
+      ...reinstatedSince(prior, observation),
+      ...restoredFromEscrow(prior, spec, observation),
       converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,
       stranded_snapshots: stranded.length > 0 ? [...stranded] : null,
-      down: lostSlots(observed.spec, observed.observation),
+      down: lostSlots(spec, observation),
       drift: markedDrift(
         [
-          ...driftOf(observed.spec, observed.observation),
+          ...driftOf(spec, observation),
           ...(lacksLogin ? ['the login for plans is missing'] : []),
           ...(due === null ? [] : [due]),
           ...(stranded.length > 0 ? ['former members have snapshots that fit on no member'] : []),
           ...(isLeftOver ? [UNFINISHED_DEPLOY] : []),
         ],
-        observed.spec,
-        observed.observation,
+        spec,
+        observation,
       ),
-      plugins: observed.special === null ? prior.plugins : [...observed.special.plugins],
-      executable_audit: observed.special === null ? prior.executable_audit : [...observed.special.executableAudit],
-      auth_contents: observed.special?.authContents ?? null,
-      second_leads: observed.observation.observed.opState.secondLeads || null,
+      plugins: special === null ? prior.plugins : [...special.plugins],
+      executable_audit: special === null ? prior.executable_audit : [...special.executableAudit],
+      auth_contents: special?.authContents ?? null,
+      second_leads: opState.secondLeads || null,
       membership_plan: null,
     };
   },
   import: async ({ provider, id }) => {
-    const observed = await observeForPlan(provider.environment(id));
-    if (!observed?.observation?.observed.cluster) throw notFound(id);
-    const { spec, observation } = observed;
+    const current = await observeForPlan(provider.environment(id));
+    if (!current?.observation?.observed.cluster) throw notFound(id);
+    const { spec, observation } = current;
     // Not converged until the next deploy has compared it with the stack, which is not known here.
     return {
       ...spec,
@@ -138,8 +140,8 @@ export const cluster = defineResource(quorateCluster).handledBy({
       converged: false,
       down: [],
       drift: [],
-      plugins: observed.special && [...observed.special.plugins],
-      executable_audit: observed.special && [...observed.special.executableAudit],
+      plugins: current.special && [...current.special.plugins],
+      executable_audit: current.special && [...current.special.executableAudit],
       stranded_snapshots: null,
       auth_contents: null,
       second_leads: observation.observed.opState.secondLeads || null,

@@ -8,7 +8,7 @@ import { assertMayCertify } from '../../operations/certificates/rollover.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { recordFailedWipe } from '../../operations/destroy/failed-wipe.js';
 import type { Hosting } from '../../platforms/index.js';
-import { hasCode, hasPortBlock, isInPlace, QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { hasCode, hasPortBlock, QuorateError, runOptions, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
@@ -213,7 +213,7 @@ async function checkHost(environment: Environment, config: Config, signal: Abort
   const { services } = seed.parse(JSON.parse(config.seed));
   try {
     await hosting?.assertFree(host, addressesOf(config), signal);
-    if (services && !isInPlace(process.env)) await hosting?.assertNotServed(host, services.port, signal);
+    if (services && !runOptions(process.env).inPlace) await hosting?.assertNotServed(host, services.port, signal);
   } catch (error) {
     if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
   }

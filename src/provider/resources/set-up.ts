@@ -17,8 +17,7 @@ import {
   urlFiles,
 } from '../../operations/set-up/service.js';
 import { movedLocations, type Service } from '../../operations/set-up/service-layout.js';
-import { DEPLOYING } from '../../platforms/index.js';
-import { accountName, deployCommand, isService, REPAIR_ONLY, reasonOf } from '../../schema/index.js';
+import { accountName, deployCommand, isService, reasonOf, runOptions } from '../../schema/index.js';
 import { quorateBackupServer, quorateService } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
 import type { HandlerContext } from '../framework/index.js';
@@ -32,7 +31,7 @@ function contextOf({ provider, signal, progress, warn }: Call, { environment }: 
   return { environment: provider.environment(environment), signal, progress, warn };
 }
 
-const isRepair = () => process.env[REPAIR_ONLY] === '1';
+const isRepair = () => runOptions(process.env).repairOnly;
 
 async function refresh<T extends Declared>(
   call: Call,
@@ -109,7 +108,7 @@ async function convergeService(call: Call, config: Service & { readonly bake: st
   });
   if (prior) await removeService(context, prior, config);
   await keepLastDeploy(context.environment, process.cwd());
-  if (process.env[DEPLOYING] !== '1' && !movedLocations(call.provider.projectDir, config).isComplete) {
+  if (!runOptions(process.env).deploying && !movedLocations(call.provider.projectDir, config).isComplete) {
     call.warn(
       `QRT-SET-UP: the service starts once the store is on ${config.host.address}`,
       `Terraform cannot move its own state. Run \`${deployCommand(config.environment)}\` once.`,

@@ -3,7 +3,6 @@ import { heal } from '../../../../src/operations/heal/heal.js';
 import { keepLastDeploy, readLastDeploy } from '../../../../src/operations/heal/last-deploy.js';
 import { readLosses, writeLosses } from '../../../../src/operations/heal/losses.js';
 import { verifyRepair } from '../../../../src/operations/heal/verify.js';
-import { REPAIR_ONLY } from '../../../../src/schema/index.js';
 import { deployedProject } from '../../../support/cli/project.js';
 
 const RULES = { patienceMs: 0, mostPerHour: 3, window: null };
@@ -18,7 +17,7 @@ test.each([
   const { when } = await readLastDeploy(environment);
   await writeLosses(environment.store, { schema: 1, lost: {}, replaced: [], begun: ['a'], repeats: when });
   await expect.poll(() => new Date().toISOString()).not.toBe(when);
-  vi.stubEnv(REPAIR_ONLY, isRepair ?? '');
+  vi.stubEnv('QUORATE_REPAIR_ONLY', isRepair ?? '');
   if (isRepair !== null) await keepLastDeploy(environment, dir);
   vi.unstubAllEnvs();
   await heal({ cwd: dir, note: () => undefined }, environment, RULES);

@@ -1,0 +1,98 @@
+// What a deploy or a destroy was asked to do, checked before anything is planned.
+import { readFileSync } from 'node:fs';
+import { originalName } from '../../environment/index.js';
+import type { CommandIO } from '../../lib/index.js';
+import { isReviewJson, parseJson, projectsOf, type Review, toReview } from '../../review/index.js';
+import { plannedEnvironment, QuorateError, type RunOptions, reasonOf, runOptions } from '../../schema/index.js';
+import type { VariableOptions } from '../../terraform/variables.js';
+
+export interface DeployOptions extends VariableOptions {
+  readonly autoApprove: boolean;
+  readonly approved?: string;
+  readonly ack?: string;
+  readonly post?: 'github';
+  readonly json: boolean;
+  readonly details: boolean;
+  readonly destroy?: boolean;
+  readonly local?: boolean;
+  readonly rebuildState?: boolean;
+  readonly allowOlder?: boolean;
+  /** Whether another command runs it, which shows its own plan and result. */
+  readonly isStep?: boolean;
+  /** What that command tells the constructs and the provider. */
+  readonly run?: RunOptions;
+}
+
+export interface DeployRequest {
+  readonly io: CommandIO;
+  readonly stack: string;
+  /** Differs from the stack's name with `--local`. */
+  readonly environment: string;
+  readonly options: DeployOptions;
+  readonly run: RunOptions;
+  /** The review of `--approved`. */
+  readonly approved: Review | null;
+  /** Whether the operator confirms on the terminal. */
+  readonly asks: boolean;
+}
+
+/** @throws QuorateError `QRT-CONFIRM`, `QRT-REVIEW-INPUT` or `QRT-REVIEW-FILE` */
+export function readRequest(io: CommandIO, stack: string, options: DeployOptions): DeployRequest {
+  const approved = options.approved === undefined ? null : readApproved(options.approved, stack);
+  const asks = approved === null && !options.autoApprove;
+  if (asks && (options.json || !io.interactive)) {
+    throw new QuorateError(
+      'QRT-CONFIRM',
+      `${options.destroy ? 'destroying' : 'a deploy of'} ${stack} has to be confirmed, and there is no terminal to ask on`,
+      options.destroy
+        ? 'Add --auto-approve.'
+        : 'Add --auto-approve, or --approved FILE to apply a review that was approved.',
+    );
+  }
+  const rehearsal = options.local || runOptions(process.env).rehearsal;
+  const environment = plannedEnvironment(stack, process.env, { rehearsal });
+  const run: RunOptions = {
+    ...options.run,
+    rehearsal,
+    deploying: !options.destroy,
+    ...(options.rebuildState && { rebuildState: originalName(io.cwd, environment) }),
+    ...(options.allowOlder && { allowOlder: originalName(io.cwd, environment) }),
+  };
+  return { io, stack, environment, options, run, approved, asks };
+}
+
+/**
+ * Reads the approved review of an environment.
+ *
+ * @throws QuorateError `QRT-REVIEW-INPUT` when the file cannot be read, `QRT-REVIEW-FILE` when it is not a review of
+ *   this environment
+ */
+function readApproved(file: string, environment: string): Review {
+  let text: string;
+  try {
+    text = readFileSync(file, 'utf8');
+  } catch (error) {
+    throw new QuorateError(
+      'QRT-REVIEW-INPUT',
+      `cannot read ${file}: ${reasonOf(error)}`,
+      'Specify the approved review.',
+    );
+  }
+  const json = parseJson(text);
+  if (!isReviewJson(json)) {
+    throw new QuorateError(
+      'QRT-REVIEW-FILE',
+      `${file} is not a review`,
+      `Create it with \`quorate review --stack ${environment} --out approved.json\` and have it approved.`,
+    );
+  }
+  const review = toReview(json);
+  const stack = review.plan.base && projectsOf(review)?.find(({ name }) => name === environment);
+  if (stack) return stack.review;
+  if (review.environment === environment) return review;
+  throw new QuorateError(
+    'QRT-REVIEW-FILE',
+    `${file} is a review of ${review.environment ?? 'no environment'}, not of ${environment}`,
+    'Specify the review that was approved for this environment.',
+  );
+}
