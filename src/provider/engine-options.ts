@@ -1,5 +1,6 @@
 import type { ClusterSpec } from '../cluster/index.js';
 import { declaredAuditDevices, engineCapabilities, optionsProblem } from '../engine/index.js';
+import { QuorateError } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs, isUnknown } from './protocol/index.js';
 
@@ -7,28 +8,27 @@ type Context = Parameters<typeof planMembership>[0];
 
 /**
  * Refuses options that no node may get. Terraform plans again when all values are known, so none is left unchecked.
- *
- * @returns whether they were refused
  */
-export function refuseOptions({ config: { engine_options: options, audit, engine }, error }: Context): boolean {
-  if (!isKnownAs<ClusterSpec['engine_options']>(options) || options === null) return false;
+export function refuseOptions({ config: { engine_options: options, audit, engine } }: Context): void {
+  if (!isKnownAs<ClusterSpec['engine_options']>(options) || options === null) return;
   const refuses = !isUnknown(audit) && audit?.when_full === 'refuse';
   const byApi = isKnownAs<ClusterSpec['engine']>(engine) && engineCapabilities(engine).auditByApi;
   const problem = optionsProblem(options) ?? auditProblem(options, { refuses, byApi });
-  if (problem === null) return false;
-  error(
-    `QRT-ENGINE-OPTIONS: the options of the engine cannot be used: ${problem}`,
+  if (problem === null) return;
+  throw new QuorateError(
+    'QRT-ENGINE-OPTIONS',
+    `the options of the engine cannot be used: ${problem}`,
     'Correct the stack and plan again.',
   );
-  return true;
 }
 
 /** Refuses a move between the environment's own transit server and another: neither can open what the other sealed. */
-export function refuseOtherTransit({ prior, config: { seal }, error }: Context): void {
+export function refuseOtherTransit({ prior, config: { seal } }: Context): void {
   if (prior?.seal.type !== 'transit' || prior.cluster_id === '' || isUnknown(seal) || seal.type !== 'transit') return;
   if (isUnknown(seal.options) || 'credentials_id' in seal.options === 'credentials_id' in prior.seal.options) return;
-  error(
-    `QRT-ENGINE-OPTIONS: the cluster of ${prior.environment} cannot move from one transit server to another in one deploy`,
+  throw new QuorateError(
+    'QRT-ENGINE-OPTIONS',
+    `the cluster of ${prior.environment} cannot move from one transit server to another in one deploy`,
     'Deploy Seal.shamir().after(…) with the current seal first, then the new seal. Nothing was changed.',
   );
 }

@@ -7,6 +7,7 @@ import {
   type PriorMember,
   planAtPlanTime,
   problemAtPlanTime,
+  problemError,
   quorumLost,
   quorumOf,
   runtimeConfigurationOf,
@@ -70,7 +71,7 @@ export function planMembership(
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
-  if (problem) tell(ctx, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
+  if (problem) refuse(ctx, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
   const hosts = hostsOf(config);
   const rolling =
     hosts && prior && request && planRolling({ hosts, members: prior.members, before, wanted: request.members });
@@ -187,9 +188,9 @@ export function needsDeploy({ prior, config }: Context): boolean {
 }
 
 /** After a total loss only warns: a restore begins with new machines, so this deploy creates them and ends there. */
-function tell(ctx: Context, { code, message, fix }: PlanProblem): void {
-  if (code === 'QRT-KEYS-WITHOUT-CLUSTER') ctx.warn(`${code}: ${message}`, `The machines are created. ${fix}`);
-  else ctx.error(`${code}: ${message}`, fix);
+function refuse(ctx: Context, problem: PlanProblem): void {
+  if (problem.code !== 'QRT-KEYS-WITHOUT-CLUSTER') throw problemError(problem);
+  ctx.warn(`${problem.code}: ${problem.message}`, `The machines are created. ${problem.fix}`);
 }
 
 function giveUp(ctx: Context): void {

@@ -1,6 +1,6 @@
 // Refuses a plan for what the cluster and its store show. Terraform's state is not enough: after a failed deploy it
 // describes the cluster as it was before.
-import { type ClusterSpec, type Desired, desiredOf, type Observed } from '../cluster/index.js';
+import { type ClusterSpec, type Desired, desiredOf, type Observed, problemError } from '../cluster/index.js';
 import { observeForPlan } from '../operations/deploy/plan-observation.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
 import type { EngineRelease } from '../schema/index.js';
@@ -14,21 +14,20 @@ import { isUnknown, isWhollyKnown } from './protocol/index.js';
 type Context = PlanOf<typeof quorateCluster, Deployment>;
 
 /**
- * Reports what the convergence would reject. An attribute that is unknown until apply counts as unchanged, so that it
+ * Refuses what the convergence would reject. An attribute that is unknown until apply counts as unchanged, so that it
  * hides no refusal of another.
  *
- * @returns whether the plan was refused
- * @throws QuorateError when credentials, keys or files of the stack cannot be used
+ * @throws QuorateError with the planner's code, or when credentials, keys or files of the stack cannot be used
  */
-export async function refuseEarly(ctx: Context): Promise<boolean> {
+export async function refuseEarly(ctx: Context): Promise<void> {
   const { prior, config, provider } = ctx;
   // Terraform plans again during the apply. From then on the convergence decides.
-  if (typeof config.environment !== 'string' || provider.run.hasApplied) return false;
+  if (typeof config.environment !== 'string' || provider.run.hasApplied) return;
   const environment = provider.environment(config.environment);
   // Without a refresh nothing was observed yet. A platform that cannot be asked refuses nothing.
   const current =
     provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
-  if (!current) return false;
+  if (!current) return;
   const spec = knownSpec(config, prior ?? current.spec);
   const deploys = runOptions(process.env).deploying;
   if (current.observation) {
@@ -39,15 +38,14 @@ export async function refuseEarly(ctx: Context): Promise<boolean> {
       spec.engine,
     ]);
     const refusal = deployRefusal(desired, observed, current.as === 'deployer');
-    const isError = refusal !== null && (refusal.cause === 'stack' || mayFailPlan(ctx, refusal, desired, deploys));
-    if (refusal) ctx[isError ? 'error' : 'warn'](`${refusal.code}: ${refusal.message}`, refusal.fix);
-    if (isError) return true;
+    if (refusal && (refusal.cause === 'stack' || mayFailPlan(ctx, refusal, desired, deploys)))
+      throw problemError(refusal);
+    if (refusal) ctx.warn(`${refusal.code}: ${refusal.message}`, refusal.fix);
   }
-  if (prior === null) return false;
+  if (prior === null) return;
   await assertInputsUsable(environment, prior, spec, deploys).catch((error: unknown) => {
     if (!isDenied(error)) throw error;
   });
-  return false;
 }
 
 /** Whether a refusal that no edit of the stack ends can be an error without blocking its own fix. */

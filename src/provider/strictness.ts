@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { engineCapabilities, repeatedAttributes } from '../engine/index.js';
 import type { EngineRelease } from '../schema/index.js';
+import { QuorateError } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs } from './protocol/index.js';
 
@@ -11,7 +12,7 @@ type Context = Parameters<typeof planMembership>[0];
  * an attribute twice, and audit devices with an executable mode. Plans may not read other policies, so for those it
  * warns.
  */
-export function checkStrictness({ prior, config, error, warn }: Context): void {
+export function checkStrictness({ prior, config, warn }: Context): void {
   const { engine, policies } = config;
   if (!isKnownAs<EngineRelease>(engine)) return;
   const isUpgrade = prior !== null && !isDeepStrictEqual(engine, prior.engine);
@@ -31,8 +32,9 @@ export function checkStrictness({ prior, config, error, warn }: Context): void {
   ];
   const release = `${engine.name} ${engine.version}`;
   if (refused.length > 0) {
-    error(
-      `QRT-ENGINE-STRICTER: ${release} refuses what this cluster has: ${refused.join('; ')}`,
+    throw new QuorateError(
+      'QRT-ENGINE-STRICTER',
+      `${release} refuses what this cluster has: ${refused.join('; ')}`,
       'Set each attribute once in the policies of the stack. Disable such an audit device and enable it again with mode 0640. Nothing was changed.',
     );
   }

@@ -14,6 +14,22 @@ export class PartialFailure extends Error {
   }
 }
 
+/** The errors of independent checks, each of which becomes a diagnostic. */
+export class Refusals extends AggregateError {}
+
+/** Checks every item in turn, so that one plan reports all that is wrong. @throws Refusals */
+export async function checkAll<T>(items: Iterable<T>, check: (item: T) => unknown): Promise<void> {
+  const errors: unknown[] = [];
+  for (const item of items) {
+    try {
+      await check(item);
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 0) throw new Refusals(errors);
+}
+
 /** An error as Terraform prints it: operational ones with code and fix, others with what was being done. */
 export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
   const cause = error instanceof PartialFailure ? error.cause : error;

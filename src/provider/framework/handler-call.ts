@@ -1,5 +1,5 @@
 import type { CallContext, Diagnostic } from '../protocol/index.js';
-import { diagnostic, failureDiagnostic } from './failure.js';
+import { diagnostic, failureDiagnostic, Refusals } from './failure.js';
 import type { HandlerContext } from './handlers.js';
 
 /** Runs the handler of one call and collects its diagnostics. */
@@ -29,6 +29,7 @@ export class HandlerCall<TContext> {
   }
 
   fail(error: unknown, doing: string): void {
-    this.diagnostics.push(failureDiagnostic(error, doing));
+    if (error instanceof Refusals) for (const one of error.errors) this.fail(one, doing);
+    else this.diagnostics.push(failureDiagnostic(error, doing));
   }
 }

@@ -45,8 +45,6 @@ export interface PlanHandlerContext<A extends Attributes, TContext> extends Hand
   unknown(...names: PlannedName<A>[]): void;
   /** Makes Terraform replace the object, provided that the attribute's planned value differs from the prior one. */
   replace(...at: AttributeAt<A>): void;
-  /** Refuses the plan. */
-  error(summary: string, detail: string, at?: AttributeAt<A>): void;
 }
 
 /** The same for a resource's declaration. By default it has no provider, for checks that read only state and configuration. */
@@ -66,7 +64,7 @@ export interface Handlers<A extends Attributes, TContext> {
     error(summary: string, detail: string, at?: AttributeAt<A>): void;
     warn(summary: string, detail?: string): void;
   }): void;
-  /** Shapes the plan of a create or an update; see `PlanHandlerContext`. */
+  /** Shapes the plan of a create or an update; see `PlanHandlerContext`. It refuses by throwing a QuorateError. */
   plan?(input: PlanHandlerContext<A, TContext>): Awaitable<void>;
   /** Throws to refuse a deletion at plan time, so that nothing else is destroyed either. */
   planDelete?(input: HandlerContext<TContext> & { readonly prior: StateOf<A> }): Awaitable<void>;

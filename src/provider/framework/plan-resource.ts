@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { withUnixLineEnds } from '../../schema/index.js';
 import type { Attributes, StateOf } from '../../schema/resources/index.js';
 import { type CtyObject, type CtyValue, type ProviderCalls, UNKNOWN, type WirePath } from '../protocol/index.js';
-import { diagnostic } from './failure.js';
 import type { HandlerCall } from './handler-call.js';
 import type { AttributeAt, HandlerContext, Handlers, PlanHandlerContext } from './handlers.js';
 import type { ObjectSchema } from './object-schema.js';
@@ -29,7 +28,7 @@ export async function planResource<A extends Attributes, TContext>(
       if (prior) await call.run((base) => handlers.planDelete?.({ ...base, prior }));
     } else {
       const plan = new Draft(schema, priorObject, config);
-      await call.run((base) => handlers.plan?.(plan.input(base, prior, call)));
+      await call.run((base) => handlers.plan?.(plan.input(base, prior)));
       if (priorObject && !handlers.update) plan.refuseUpdate(call);
       draft.planned = schema.encode(plan.object);
       draft.replace = plan.requiresReplace();
@@ -66,11 +65,7 @@ class Draft<A extends Attributes> {
     );
   }
 
-  input<TContext>(
-    base: HandlerContext<TContext>,
-    prior: StateOf<A> | null,
-    call: HandlerCall<TContext>,
-  ): PlanHandlerContext<A, TContext> {
+  input<TContext>(base: HandlerContext<TContext>, prior: StateOf<A> | null): PlanHandlerContext<A, TContext> {
     return {
       ...base,
       prior,
@@ -86,8 +81,6 @@ class Draft<A extends Attributes> {
         for (const name of names) this.object[name] = UNKNOWN;
       },
       replace: (...at) => void this.#replace.push(at),
-      error: (summary, detail, at = [] as never) =>
-        void call.diagnostics.push(diagnostic('ERROR', summary, detail, this.schema.steps(at))),
     };
   }
 

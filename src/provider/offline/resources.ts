@@ -77,7 +77,7 @@ const cluster = offline(schemas.quorateCluster, {
     const { prior, config } = ctx;
     if (prior?.cluster_id && typeof config.name === 'string' && config.name !== prior.name)
       throw renamedCluster(prior.environment, prior.name, config.name);
-    if (planEdits(ctx, false)) planMembership(ctx, null, holdersOf(config.custody), null);
+    return planEdits(ctx, false, () => planMembership(ctx, null, holdersOf(config.custody), null));
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
   deployed: ({ environment, standby_of, image_plugins, auth_methods }) => ({

@@ -31,7 +31,7 @@ import { warnOfDestroyedUrls } from '../destroyed-urls.js';
 import { planUpload } from '../early-upload.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
-import type { HandlerContext, PlanOf } from '../framework/index.js';
+import { checkAll, type HandlerContext, type PlanOf } from '../framework/index.js';
 import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
 import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
@@ -58,20 +58,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     }
     await checkStateIsCurrent(ctx);
     const returnTo = await returnOf(ctx);
-    if (!planEdits(ctx, returnTo?.done === false)) return;
-    if (needsDeploy(ctx) && (await refuseEarly(ctx))) return;
-    const holders = holdersOf(ctx.config.custody);
-    const voters =
-      ctx.prior?.converged === false ? await readVoters(ctx.provider.environment(ctx.prior.environment)) : null;
-    if (planMembership(ctx, returnTo, holders, voters, await secondLeads(ctx))) {
-      await warnIfPaused(ctx);
-      await warnOfNamespaces(ctx);
-      await warnOfDestroyedUrls(ctx);
-    }
-    warnOfOtherHolders(ctx, holders);
-    await warnOfSealThreshold(ctx);
-    await warnOfMovedReads(ctx);
-    await checkFirstDeploy(ctx);
+    await planEdits(ctx, returnTo?.done === false, () => planDeploy(ctx, returnTo));
     planUpload(ctx.provider);
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
@@ -200,13 +187,34 @@ function noPlanningLogin(environment: string): [summary: string, detail: string]
 
 type Context = PlanOf<typeof quorateCluster, Deployment>;
 
+async function planDeploy(ctx: Context, returnTo: Awaited<ReturnType<typeof returnOf>>): Promise<void> {
+  if (needsDeploy(ctx)) await refuseEarly(ctx);
+  const holders = holdersOf(ctx.config.custody);
+  const voters =
+    ctx.prior?.converged === false ? await readVoters(ctx.provider.environment(ctx.prior.environment)) : null;
+  if (planMembership(ctx, returnTo, holders, voters, await secondLeads(ctx))) {
+    await warnIfPaused(ctx);
+    await warnOfNamespaces(ctx);
+    await warnOfDestroyedUrls(ctx);
+  }
+  warnOfOtherHolders(ctx, holders);
+  await warnOfSealThreshold(ctx);
+  await warnOfMovedReads(ctx);
+  await checkFirstDeploy(ctx);
+}
+
 /**
  * Refuses the edits that state and configuration rule out.
  *
  * @param returns whether the deploy goes back to a snapshot
- * @returns whether the membership can be planned
+ * @param planSteps plans the membership, whose refusal is reported together with the others
+ * @throws QuorateError, or an AggregateError of them
  */
-export function planEdits(ctx: PlanOf<typeof quorateCluster>, returns: boolean): boolean {
+export async function planEdits(
+  ctx: PlanOf<typeof quorateCluster>,
+  returns: boolean,
+  planSteps: () => unknown,
+): Promise<void> {
   if (ctx.prior === null) {
     ctx.set('plugins', []);
     ctx.set('executable_audit', []);
@@ -214,13 +222,16 @@ export function planEdits(ctx: PlanOf<typeof quorateCluster>, returns: boolean):
     ctx.set('second_leads', null);
   }
   planStrandedSnapshots(ctx);
-  if (refuseOptions(ctx)) return false;
-  refuseOtherTransit(ctx);
+  refuseOptions(ctx);
   if (ctx.prior?.hosts === null) assertSameZoneOrder(ctx.prior.members, ctx.config.members);
-  refuseLackingPlugins(ctx, returns);
-  checkStrictness(ctx);
-  refuseSettings(ctx);
-  return true;
+  const checks = [
+    refuseOtherTransit,
+    () => refuseLackingPlugins(ctx, returns),
+    checkStrictness,
+    refuseSettings,
+    planSteps,
+  ];
+  await checkAll(checks, (check) => check(ctx));
 }
 
 function planStrandedSnapshots({ prior, set, warn }: PlanOf<typeof quorateCluster>): void {

@@ -2,6 +2,7 @@ import { assertNoMachinesAt } from '../../operations/deploy/existing-cluster.js'
 import { operatorKeyToPlan } from '../../operations/deploy/plan-observation.js';
 import { checkStoreIsDurable } from '../../operations/deploy/store-check.js';
 import { assertSamePlatform, type Located } from '../../operations/deploy/unchangeable.js';
+import { QuorateError } from '../../schema/index.js';
 import { quorateOperator } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import type { PlanOf } from '../framework/index.js';
@@ -41,14 +42,15 @@ export const operator = defineResource(quorateOperator).handledBy({
 });
 
 /** Where the stack has its machines; undefined if that is not known yet. Refuses a move to another account. */
-export function plannedSite({ prior, config, error }: PlanOf<typeof quorateOperator>): Located | undefined {
+export function plannedSite({ prior, config }: PlanOf<typeof quorateOperator>): Located | undefined {
   const next: Readonly<Record<string, unknown>> = { ...config.site };
   const moved = ACCOUNT.find(
     (name) => prior?.site?.[name] && typeof next[name] === 'string' && next[name] !== prior.site[name],
   );
   if (moved) {
-    error(
-      `QRT-SITE-CHANGED: ${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack specifies ${next[moved]}`,
+    throw new QuorateError(
+      'QRT-SITE-CHANGED',
+      `${config.environment} is in the ${moved.replace('_', ' ')} ${prior?.site?.[moved]}, and its stack specifies ${next[moved]}`,
       'Change it back. To move a cluster, deploy another environment there and restore a snapshot into it.',
     );
   }

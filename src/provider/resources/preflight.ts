@@ -5,7 +5,7 @@ import { type Account, accountOf, type PreflightRequest } from '../../platforms/
 import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quoratePreflight, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
-import type { PlanOf } from '../framework/index.js';
+import { checkAll, type PlanOf } from '../framework/index.js';
 import { isKnownAs, isWhollyKnown } from '../protocol/index.js';
 import { assertSameOrder } from '../zone-order.js';
 
@@ -32,7 +32,7 @@ export const preflight = preflightBy(async (request) => (await accountOf([], req
 export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPlan) {
   return defineResource(quoratePreflight).handledBy({
     plan: async (ctx) => {
-      const { prior, provider, unknown, error, warn } = ctx;
+      const { prior, provider, unknown, warn } = ctx;
       const request = planPreflight(ctx);
       if (request === undefined) return;
       if (prior !== null) await checkDeployed(provider.environment(request.environment), prior, request, warn);
@@ -41,9 +41,11 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
       const isReview =
         found.some(({ code }) => code === FORBIDDEN) && (await plansOnly(provider.environment(request.environment)));
       const findings = isReview ? found.filter(({ code }) => code !== FORBIDDEN) : found;
-      for (const { severity, code, message, fix } of findings) {
-        (severity === 'error' && (prior === null || code === KEY_DELETION) ? error : warn)(`${code}: ${message}`, fix);
-      }
+      await checkAll(findings, ({ severity, code, message, fix }) => {
+        if (severity === 'error' && (prior === null || code === KEY_DELETION))
+          throw new QuorateError(code, message, fix);
+        warn(`${code}: ${message}`, fix);
+      });
       if (prior !== null && findings.some(({ severity }) => severity === 'error')) unknown('refused');
     },
     create: async ({ config }) => ({ id: config.environment, refused: [], disk_size: config.disk?.size ?? null }),

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Environment } from '../../environment/index.js';
-import { isSecondary, NON_VOTER_SLOTS } from '../../schema/index.js';
+import { isSecondary, NON_VOTER_SLOTS, QuorateError } from '../../schema/index.js';
 import { quorateSlots, type StateOf } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import type { PlanOf } from '../framework/index.js';
@@ -33,11 +33,12 @@ export const slots = defineResource(quorateSlots).handledBy({
 
 /** @param machinesOf returns the machines that an environment's store has */
 export async function planSlots(
-  { prior, config: { environment, hosts }, set, error }: PlanOf<typeof quorateSlots>,
+  { prior, config: { environment, hosts }, set }: PlanOf<typeof quorateSlots>,
   machinesOf: (environment: string) => Promise<readonly SlotHolder[]>,
 ): Promise<void> {
   if (typeof environment !== 'string' || !isKnownAs<readonly ListedHost[]>(hosts)) {
-    return error(
+    throw new QuorateError(
+      'QRT-HOSTS-COMPUTED',
       'the environment and the hosts have to be known when Terraform plans',
       'Write them into the configuration, or create the resources that they come from in an earlier apply.',
     );

@@ -1,4 +1,5 @@
 import { accountOf } from '../../platforms/index.js';
+import { QuorateError } from '../../schema/index.js';
 import { type ConfigOf, quorateStorageLock } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import type { PlanOf } from '../framework/index.js';
@@ -12,11 +13,12 @@ export const storageLock = defineResource(quorateStorageLock).handledBy({
   delete: async () => undefined,
 });
 
-export function refuseShorterLock({ prior, config, error }: PlanOf<typeof quorateStorageLock>): void {
+export function refuseShorterLock({ prior, config }: PlanOf<typeof quorateStorageLock>): void {
   const { container, days } = config;
   if (prior === null || container !== prior.container || typeof days !== 'number' || days >= prior.days) return;
-  error(
-    `QRT-STORAGE-LOCK: snapshots are locked for ${prior.days} days, which cannot be lowered to ${days}`,
+  throw new QuorateError(
+    'QRT-STORAGE-LOCK',
+    `snapshots are locked for ${prior.days} days, which cannot be lowered to ${days}`,
     `Set snapshotLockDays to ${prior.days} or more.`,
   );
 }

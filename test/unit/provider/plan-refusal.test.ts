@@ -34,7 +34,7 @@ async function refreshed(observed: Observed, stored: ClusterSpec = DEPLOYED) {
       { ...DEPLOYED, down: [], ...state },
       { ...DEPLOYED, ...state, ...edit },
     ];
-    const ctx = { provider, prior, config, error: report('error'), warn: report('warning') };
+    const ctx = { provider, prior, config, warn: report('warning') };
     await refuseEarly(ctx as unknown as Parameters<typeof refuseEarly>[0]).catch((error: { code?: string }) =>
       found.push(`error ${error.code ?? error}`),
     );

@@ -90,8 +90,8 @@ const group: Resource<ToyWorld> = defineResource(toyGroup).handledBy({
       error('An even group', 'Expected: 1, 3 or 5 members\nReceived: 2\nFix: add or remove one.', ['members']);
     }
   },
-  plan: ({ prior, config, proposed, set, unknown, warn, error }) => {
-    if (prior && prior.name !== config.name) error('A group keeps its name', 'Rename it back.', ['name']);
+  plan: ({ prior, config, proposed, set, unknown, warn }) => {
+    if (prior && prior.name !== config.name) throw new Error('A group keeps its name');
     const wanted = isUnknown(config.members) ? [] : Object.keys(config.members);
     const grown = prior && JSON.stringify(proposed.members) !== JSON.stringify(prior.members);
     const lost = prior !== null && prior.present < wanted.length;

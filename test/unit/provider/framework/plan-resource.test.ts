@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { checkAll } from '../../../../src/provider/framework/index.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
+import { QuorateError } from '../../../../src/schema/index.js';
 import { boxProvider, CONFIG, encodeBox, PRIOR } from './harness.js';
 
 const FULL = { ...CONFIG, label: null, size: 3, notes: null };
@@ -34,24 +36,32 @@ describe('a plan', () => {
     expect((await plan(null, CONFIG)).requires_replace).toEqual([]);
   });
 
-  it('lets the handler plan an update or a replacement, and add warnings and errors', async () => {
+  it('lets the handler plan an update or a replacement, and add warnings', async () => {
     const { plan } = await boxProvider({
-      plan: ({ prior, provider, set, unknown, replace, warn, error }) => {
+      plan: ({ prior, provider, set, unknown, replace, warn }) => {
         if (!prior) return;
         unknown('count_seen');
         set('notes', [{ text: `seen in ${provider.world}` }]);
         replace('parts', 'a', 'weight');
         warn('lost', 'one of two');
-        error('no', 'because', ['parts', 'a', 'colour']);
       },
     });
     const { planned, requires_replace, diagnostics } = await plan(PRIOR, CONFIG);
     expect(planned).toMatchObject({ id: 'box-1', count_seen: UNKNOWN, notes: [{ text: 'seen in here' }] });
     const weight = [{ attribute_name: 'parts' }, { element_key_string: 'a' }, { attribute_name: 'weight' }];
     expect(requires_replace).toEqual([{ steps: weight }]);
-    expect(diagnostics).toMatchObject([
-      { severity: 'WARNING', summary: 'lost', detail: 'one of two' },
-      { severity: 'ERROR', summary: 'no', attribute: { steps: [...weight.slice(0, 2), { attribute_name: 'colour' }] } },
+    expect(diagnostics).toMatchObject([{ severity: 'WARNING', summary: 'lost', detail: 'one of two' }]);
+  });
+
+  it('reports every refusal of independent checks, after the warnings', async () => {
+    const refuse = (name: string) => Promise.reject(new QuorateError('QRT-NO', name, 'Undo it.'));
+    const { plan } = await boxProvider({
+      plan: ({ warn }) =>
+        checkAll([() => checkAll(['a', 'b'], refuse), () => warn('c'), () => refuse('d')], (check) => check()),
+    });
+    expect((await plan(PRIOR, CONFIG)).diagnostics).toMatchObject([
+      { severity: 'WARNING', summary: 'c' },
+      ...['a', 'b', 'd'].map((name) => ({ severity: 'ERROR', summary: `QRT-NO: ${name}`, detail: 'Undo it.' })),
     ]);
   });
 
