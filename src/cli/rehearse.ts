@@ -10,7 +10,7 @@ import { givenText, refusal } from '../operations/rehearse/input-files.js';
 import { readLogins } from '../operations/rehearse/logins.js';
 import { type RehearsalRequest, rehearse } from '../operations/rehearse/rehearse.js';
 import { rehearsalDocument } from '../operations/rehearse/render.js';
-import { engineName, paintFor, reasonOf } from '../schema/index.js';
+import { engineName, paintFor, reasonOf, secondsOf } from '../schema/index.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
 import { table } from './render/table.js';
@@ -40,7 +40,6 @@ const FORMATS: Readonly<Record<string, (document: Document, report: object) => s
 };
 const CODES = { works: EXIT.done, breaks: EXIT.failed, unknown: EXIT.cannotTell } as const;
 const LARGEST_CHANGELOG_BYTES = 16 * 2 ** 20;
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** A daily snapshot, and time for its job to be late. */
 const DEFAULT_AGE = '26h';
 
@@ -107,9 +106,8 @@ function outputs(file: string, before: readonly string[] = []): string[] {
 }
 
 function ageOf(text: string): number {
-  const [, count, unit = ''] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? [];
-  if (count === undefined) throw new InvalidArgumentError('Write a number and s, m, h or d, such as 26h.');
-  return Number(count) * (UNITS_MS[unit] ?? 0);
+  if (secondsOf(text) > 0) return secondsOf(text) * 1_000;
+  throw new InvalidArgumentError('Write a number and s, m, h or d, such as 26h.');
 }
 
 async function assertWritable(file: string): Promise<void> {

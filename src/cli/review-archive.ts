@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import type { Entry } from 'yauzl';
-import { QuorateError, reasonOf } from '../schema/index.js';
+import { QuorateError, reasonOf, sizeIn } from '../schema/index.js';
 
 /** A file in an archive. */
 export interface ArchivedFile {
@@ -49,6 +49,6 @@ export async function readArchive(bytes: Buffer, name: string, most: number): Pr
 }
 
 function tooLarge(name: string, most: number): QuorateError {
-  const what = `the files in ${name} have more than ${most / 1024 / 1024} MiB`;
+  const what = `the files in ${name} have more than ${sizeIn(most, 'MiB')}`;
   return new QuorateError('QRT-REVIEW-TOO-LARGE', what, 'Unpack it, and name the plan.');
 }

@@ -15,7 +15,7 @@ import {
   plansIn,
   REVIEW_FILE,
 } from '../review/index.js';
-import { QuorateError, reasonOf } from '../schema/index.js';
+import { QuorateError, reasonOf, sizeIn } from '../schema/index.js';
 import { toBeReviewed } from '../terraform/large-plan.js';
 import { type ArchivedFile, isArchive, readArchive } from './review-archive.js';
 
@@ -235,7 +235,7 @@ async function readStandardInput(): Promise<Buffer> {
 function tooLarge(name: string, bytes: number): QuorateError {
   return new QuorateError(
     'QRT-REVIEW-TOO-LARGE',
-    `${name} has ${Math.round(bytes / 1024 / 1024)} MiB; plans up to ${LARGEST_BYTES / 1024 / 1024} MiB can be read`,
+    `${name} has ${sizeIn(bytes, 'MiB', Math.round)}; plans up to ${sizeIn(LARGEST_BYTES, 'MiB')} can be read`,
     'Split the stack: a plan of this size is too large to review.',
   );
 }

@@ -173,4 +173,4 @@ export { revokeForGood, setUp } from './steps/secure.js';
 export { localSnapshot, SNAPSHOT_MS, snapshot, untilIntact } from './steps/snapshot.js';
 export { assertSecretsSaved } from './steps/unsaved-secrets.js';
 export { unseal } from './steps/unseal.js';
-export { compareVersions, judgePair } from './versions.js';
+export { judgePair } from './versions.js';

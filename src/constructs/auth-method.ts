@@ -1,5 +1,4 @@
-import { authMethod, authPath } from '../schema/index.js';
-import { secondsOf } from './period.js';
+import { authMethod, authPath, secondsOf } from '../schema/index.js';
 
 /** An auth method that the cluster enables. To configure it and its roles, use the Terraform provider for Vault. */
 export interface AuthMethodProps {

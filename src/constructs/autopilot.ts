@@ -1,5 +1,4 @@
-import { autopilotSettings } from '../schema/index.js';
-import { secondsOf } from './period.js';
+import { autopilotSettings, secondsOf } from '../schema/index.js';
 
 /** Autopilot settings while no operation runs. A deploy uses its own settings and restores these when it ends. */
 export interface AutopilotProps {

@@ -1,6 +1,5 @@
 import { optionsProblem } from '../engine/index.js';
-import { engineOptions, unixLineEnds } from '../schema/index.js';
-import { secondsOf } from './period.js';
+import { engineOptions, secondsOf, unixLineEnds } from '../schema/index.js';
 
 /**
  * Engine configuration in addition to Quorate's own settings. A change restarts the nodes, one at a time, and replaces

@@ -1,6 +1,5 @@
-import { DEFAULT_RETENTION } from '../schema/index.js';
+import { DEFAULT_RETENTION, secondsOf } from '../schema/index.js';
 import { type ObjectStorageProps, type RemoteFolderProps, type SnapshotStorage, storageOf } from './object-storage.js';
-import { secondsOf } from './period.js';
 
 /** How many scheduled snapshots to keep. At least one of the numbers must be above 0. */
 export interface RetentionProps {

@@ -1,7 +1,10 @@
 // Proxies and private CAs, for the workstation's requests to download sites, storage and code hosts.
-import type { EnvHttpProxyAgent } from 'undici';
+import type { Socket } from 'node:net';
+import type { buildConnector } from 'undici';
 import { hasCode } from '../protocol/index.js';
-import { proxyUrl } from './proxy-agent.js';
+import { bypassesProxy, proxyUrl, throughProxy } from './proxy-agent.js';
+
+const PROXY_ANSWER_MS = 30_000;
 
 const UNKNOWN_CA = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -17,11 +20,35 @@ export function privateCaFix(error: unknown): string | undefined {
   return "Node.js does not trust the CA of that certificate, and does not read the system's trust store. If the server or your proxy uses a private CA, set NODE_EXTRA_CA_CERTS to a PEM file with the CA's certificate.";
 }
 
-/** The proxy variables as options for undici, which itself rejects `HOST:PORT`. @throws Error for an invalid proxy */
-export function proxyOptions(env: NodeJS.ProcessEnv = process.env): EnvHttpProxyAgent.Options {
-  // Like undici, this falls back to the variables of the process.
+/** The proxies as URLs, and their exceptions; empty if not set. @throws Error for an invalid proxy */
+export function proxyOptions(env: NodeJS.ProcessEnv = process.env) {
   const read = (name: string) =>
     [env, process.env].map((one) => one[name.toLowerCase()] ?? one[name]).find((value) => value !== undefined) ?? '';
   const proxy = (name: string) => read(name) && proxyUrl(name, read(name)).href;
   return { httpProxy: proxy('HTTP_PROXY'), httpsProxy: proxy('HTTPS_PROXY'), noProxy: read('NO_PROXY') };
+}
+
+/**
+ * Makes undici connect through the same tunnel, and with the same exceptions, as Quorate's other clients.
+ *
+ * @param direct undici's own connector, which also starts TLS in a tunnel
+ * @throws Error for an invalid proxy
+ */
+export function proxyConnector(direct: buildConnector.connector, env?: NodeJS.ProcessEnv): buildConnector.connector {
+  const { httpProxy, httpsProxy, noProxy } = proxyOptions(env);
+  return (options, done) => {
+    const hasTls = options.protocol === 'https:';
+    const port = Number(options.port) || (hasTls ? 443 : 80);
+    const proxy = (hasTls && httpsProxy) || httpProxy;
+    if (!proxy || bypassesProxy(options.hostname, noProxy, port)) return direct(options, done);
+    const silence = new AbortController();
+    const timer = setTimeout(() => silence.abort(), PROXY_ANSWER_MS);
+    throughProxy(new URL(proxy), options.hostname, port, silence.signal)
+      .finally(() => clearTimeout(timer))
+      .then(
+        (socket) =>
+          hasTls ? direct({ ...options, httpSocket: socket as Socket }, done) : done(null, socket as Socket),
+        (error: Error) => done(silence.signal.aborted ? new Error('the proxy does not answer') : error, null),
+      );
+  };
 }

@@ -12,7 +12,7 @@ export { type AccessToken, cachedToken } from './cached-token.js';
 export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';
 export { runWithCodeCache } from './code-cache.js';
-export { privateCaFix, proxyOptions } from './company-network.js';
+export { privateCaFix, proxyConnector, proxyOptions } from './company-network.js';
 export { textOf } from './decode-text.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';

@@ -1,7 +1,8 @@
 import { Agent, type AgentOptions } from 'node:https';
-import { BlockList, isIP, isIPv4 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
+import { isWithin } from '../protocol/index.js';
 import { httpTunnel } from './http.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -33,24 +34,29 @@ export function proxyUrl(variable: string, value: string): URL {
 }
 
 /** Opens a TCP connection through a proxy, which is reached by TLS if its URL begins with `https:`. */
-export function throughProxy(proxy: URL, host: string, port: number): Promise<Duplex> {
-  const { protocol, hostname, username, password } = proxy;
+export function throughProxy(proxy: URL, host: string, port: number, signal?: AbortSignal): Promise<Duplex> {
+  const { protocol, username, password } = proxy;
+  const hostname = proxy.hostname.replace(/^\[|\]$/g, '');
   // Node.js would otherwise verify the proxy's certificate against the `Host` header, which names the destination.
   const tls = protocol === 'https:' && { protocol, servername: isIP(hostname) ? '' : hostname };
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
-  const path = `${host}:${port}`;
+  const path = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
   const headers = { host: path, ...(username && { 'proxy-authorization': `Basic ${login}` }) };
   return httpTunnel(
-    { ...tls, host: hostname, port: proxy.port || (tls ? 443 : 80), path, headers, agent: false },
+    { ...tls, host: hostname, port: proxy.port || (tls ? 443 : 80), path, headers, agent: false, signal },
     (status) => new Error(`the proxy ${hostname} refused a connection to ${path} with ${status}`),
   );
 }
 
 /** Whether `NO_PROXY` names a host: itself, a domain above it, a network that it is in, or `*`. */
-export function bypassesProxy(host: string, noProxy: string): boolean {
-  const names = noProxy.split(/[\s,]+/).filter((name) => name !== '');
+export function bypassesProxy(host: string, noProxy: string, port?: number): boolean {
+  const names = noProxy
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .filter((name) => name !== '');
   return names.some((name) => {
-    const domain = name.replace(/^\*?\./, '').replace(/:\d+$/, '');
+    const [, domain, only] = /^(?:\*?\.)?\[?(.*?)\]?(?:(?<!:):(\d+))?$/.exec(name) ?? [];
+    if (only && port && Number(only) !== port) return false;
     return name === '*' || host === domain || host.endsWith(`.${domain}`) || isInNetwork(host, name);
   });
 }
@@ -58,10 +64,7 @@ export function bypassesProxy(host: string, noProxy: string): boolean {
 /** Whether a host is given as an IPv4 address of this network (CIDR). */
 function isInNetwork(host: string, network: string): boolean {
   const [address = '', prefix = ''] = network.split('/');
-  if (!isIPv4(host) || !isIPv4(address) || !/^([12]?\d|3[0-2])$/.test(prefix)) return false;
-  const networks = new BlockList();
-  networks.addSubnet(address, Number(prefix));
-  return networks.check(host);
+  return isIPv4(address) && /^([12]?\d|3[0-2])$/.test(prefix) && isWithin(host, [network]);
 }
 
 class ProxyAgent extends Agent {

@@ -3,8 +3,7 @@
 import { type ClusterSpec, type Desired, desiredOf, type Observed, problemError } from '../cluster/index.js';
 import { observeForPlan } from '../operations/deploy/plan-observation.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
-import type { EngineRelease } from '../schema/index.js';
-import { runOptions } from '../schema/index.js';
+import { type EngineRelease, runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';

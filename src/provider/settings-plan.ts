@@ -16,11 +16,12 @@ export function refuseSettings(ctx: Context): Promise<void> {
 
 async function refusePolicies({ prior, config: { engine, policies } }: Context): Promise<void> {
   if (isUnknown(policies) || isUnknown(engine) || isUnknown(engine.name)) return;
+  const engineName = engine.name;
   await checkAll(Object.entries(policies), ([name, text]) => {
-    if (typeof text !== 'string' || (prior?.policies[name] === text && prior.engine.name === engine.name)) return;
-    const problem = policyProblem(text, engine.name);
+    if (typeof text !== 'string' || (prior?.policies[name] === text && prior.engine.name === engineName)) return;
+    const problem = policyProblem(text, engineName);
     if (problem === null) return;
-    const message = `the policy ${name} is not valid for ${engine.name}: ${problem}`;
+    const message = `the policy ${name} is not valid for ${engineName}: ${problem}`;
     throw new QuorateError('QRT-POLICY-INVALID', message, 'Correct it in `policies`. Nothing was changed.');
   });
 }

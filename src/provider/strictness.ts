@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { engineCapabilities, repeatedAttributes } from '../engine/index.js';
-import type { EngineRelease } from '../schema/index.js';
-import { QuorateError } from '../schema/index.js';
+import { type EngineRelease, parseVersion, QuorateError } from '../schema/index.js';
 import type { planMembership } from './membership-plan.js';
 import { isKnownAs } from './protocol/index.js';
 
@@ -52,6 +51,6 @@ function twice(policies: Readonly<Record<string, string>>): string[] {
   });
 }
 
-function majorOf({ version }: EngineRelease): string | undefined {
-  return version.split('.')[0];
+function majorOf({ version }: EngineRelease): number {
+  return parseVersion(version)[0];
 }

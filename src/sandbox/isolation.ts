@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { assetsDir } from '../image/index.js';
 import { endOfOutput, LogReader, readLivePid, runtimeDirectory, waitUntil, writePidFile } from '../lib/index.js';
 import { DATA, ENDED, ENGINE, type Endpoint, type IsolationReport, KEYS } from '../protocol/sandbox/network.js';
-import { QuorateError } from '../schema/index.js';
+import { QuorateError, sizeIn } from '../schema/index.js';
 import { type Enclosure, GRACE_MS, type Shared } from './enclosure.js';
 import { type IsolatedNetwork, type Opening, openNetwork } from './network/network.js';
 import { sandboxRemedy } from './network/remedy.js';
@@ -112,7 +112,7 @@ export class Isolation implements Enclosure {
     if (bavail * bsize >= bytes) return;
     throw new QuorateError(
       'QRT-DISK-FULL',
-      `the copy needs ${Math.ceil(bytes / 1e6)} MB, and ${tmpdir()} has ${Math.floor((bavail * bsize) / 1e6)} MB`,
+      `the copy needs ${sizeIn(bytes, 'MB')}, and ${tmpdir()} has ${sizeIn(bavail * bsize, 'MB', Math.floor)}`,
       'Set TMPDIR to a directory with more disk space.',
     );
   }

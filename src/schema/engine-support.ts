@@ -1,8 +1,8 @@
 // Whether a release of an engine is safe to run, judged by the release data.
 
-import type { EngineName, EngineRelease } from '../protocol/index.js';
-import { REHEARSAL_SUFFIX } from '../protocol/index.js';
+import { type EngineName, type EngineRelease, REHEARSAL_SUFFIX } from '../protocol/index.js';
 import { type EngineNews, LAST_OF_VAULT_1, type ReleaseData, type SupportedMinor } from './release-data.js';
+import { isBefore, minorOf, parseVersion } from './versions.js';
 
 const TITLES: Readonly<Record<EngineName, string>> = { vault: 'Vault', openbao: 'OpenBao' };
 
@@ -90,15 +90,10 @@ export function supportedMinorOf(version: string, { supported }: EngineNews): Su
   return supported.find(({ newest }) => minorOf(newest) === minorOf(version));
 }
 
-/** `2.7` for 2.7.3. */
-export function minorOf(version: string): string {
-  return version.split('.').slice(0, 2).join('.');
-}
-
 /** The releases that have a {@link supportGap}, as a regular expression that matches whole versions. */
 export function releasesWithGap(name: EngineName, data: ReleaseData): string {
   const { supported } = data[name];
-  const [major = 0, minor = 0] = numbersOf(supported[0].newest);
+  const [major, minor] = parseVersion(supported[0].newest);
   const ended = below(major + 1).flatMap((first) => {
     const isEnded = (second: number) => supportedMinorOf(`${first}.${second}`, data[name]) === undefined;
     if (first === major) return oneOf(`${first}`, below(minor).filter(isEnded));
@@ -106,7 +101,7 @@ export function releasesWithGap(name: EngineName, data: ReleaseData): string {
     return below(MINORS).every(isEnded) ? [`${first}`] : oneOf(`${first}`, below(MINORS).filter(isEnded));
   });
   const faulty = supported.flatMap(({ security_fix }) => {
-    const [first, second, patch = 0] = numbersOf(security_fix ?? '0.0.0');
+    const [first, second, patch] = parseVersion(security_fix ?? '0.0.0');
     return oneOf(`${first}[.]${second}`, below(patch));
   });
   return `(${[...ended, ...faulty].join('|')})([.+-].*)?`;
@@ -114,14 +109,6 @@ export function releasesWithGap(name: EngineName, data: ReleaseData): string {
 
 /** More minor releases than a major release has. Vault 1 had 22. */
 const MINORS = 50;
-const numbersOf = (version: string) => version.split('.').map(Number);
 const below = (end: number) => Array.from({ length: end }, (_, number) => number);
 const oneOf = (start: string, numbers: readonly number[]) =>
   numbers.length === 0 ? [] : [`${start}[.](${numbers.join('|')})`];
-
-/** Whether a version is before another one, as far as its first numbers tell. */
-export function isBefore(version: string, other: string, numbers: 2 | 3): boolean {
-  const [a, b] = [version, other].map((text) => text.split(/[.+-]/).slice(0, numbers).map(Number));
-  const at = a?.findIndex((number, index) => number !== b?.[index]) ?? -1;
-  return at >= 0 && (a?.[at] ?? 0) < (b?.[at] ?? 0);
-}

@@ -1,4 +1,6 @@
 export * from '../protocol/index.js';
+export * from './address-range.js';
+export * from './address-set.js';
 export * from './administrators.js';
 export * from './agent-program.js';
 export * from './authority.js';
@@ -20,6 +22,7 @@ export * from './seal-plugin.js';
 export * from './seconds.js';
 export * from './set-up.js';
 export * from './site.js';
+export * from './sizes.js';
 export * from './stand-ins.js';
 export * from './status-report.js';
 export type { CommandStep } from './steps/commands.js';
@@ -27,3 +30,4 @@ export type { AutopilotSettings, Step, StepType, WaitReason } from './steps/conv
 export { isOfType, isStep, type StepRecord, stepOf, stepRecord } from './steps/record.js';
 export { type AnyStep, describeForeseen, describeStep } from './steps/words.js';
 export * from './store.js';
+export * from './versions.js';

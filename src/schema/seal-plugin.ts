@@ -1,6 +1,5 @@
-import type { EngineRelease } from '../protocol/index.js';
-import { sealNamed } from '../protocol/index.js';
-import { isBefore } from './engine-support.js';
+import { type EngineRelease, sealNamed } from '../protocol/index.js';
+import { isBefore } from './versions.js';
 
 /** Whether the engine can have plugins for seals. Source: OpenBao's release notes on 2.6.0. */
 export function takesSealPlugins({ name, version }: EngineRelease): boolean {

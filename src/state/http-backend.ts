@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hexSha256, Serializer } from '../lib/index.js';
-import { hasCode, QuorateError, reasonOf } from '../schema/index.js';
+import { hasCode, QuorateError, reasonOf, sizeIn } from '../schema/index.js';
 import type { SharedState } from './terraform-state.js';
 
 const LARGEST_BYTES = 16 * 1024 ** 2;
@@ -107,7 +107,7 @@ export function assertStateSize(bytes: number): void {
   if (bytes <= LARGEST_BYTES) return;
   throw new QuorateError(
     'QRT-STATE-SIZE',
-    `the Terraform state has ${bytes} bytes, and the limit for a shared one is ${LARGEST_BYTES / 1024 ** 2} MiB`,
+    `the Terraform state has ${bytes} bytes, and the limit for a shared one is ${sizeIn(LARGEST_BYTES, 'MiB')}`,
     "Give the stack one of Terraform's remote backends. Terraform keeps a state that it could not save as errored.tfstate.",
   );
 }

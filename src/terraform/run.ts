@@ -6,7 +6,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { execa } from 'execa';
 import * as z from 'zod';
 import { passwordAccess } from '../lib/index.js';
-import { maskShapes, QuorateError } from '../schema/index.js';
+import { isBefore, maskShapes, QuorateError } from '../schema/index.js';
 import { stateErrorIn, stateWrapper } from './shared-state.js';
 
 /** Name or path of the binary, as cdktf reads it: Terraform or OpenTofu. */
@@ -174,7 +174,7 @@ export class FileTail {
 type Version = readonly [major: number, minor: number];
 
 /** `replace_triggered_by`, which stacks use, came with this version; older ones are not tested. */
-const OLDEST_TERRAFORM: Version = [1, 2];
+export const OLDEST_TERRAFORM: Version = [1, 2];
 
 /** Features that some stacks use, with the version of Terraform and of OpenTofu that they need. */
 const LATER: readonly {
@@ -221,8 +221,7 @@ export function neededTerraform(configuration: string): { readonly version: Vers
 /** @throws QuorateError `QRT-TERRAFORM` when there is none, or when it is too old for the stack. */
 export function assertTerraform(found: string | null, configuration: string): void {
   const { version, what } = neededTerraform(configuration);
-  const [major = 0, minor = 0] = (found ?? '').split('.').map(Number);
-  if (found !== null && (major > version[0] || (major === version[0] && minor >= version[1]))) return;
+  if (found !== null && !isBefore(found, version.join('.'), 2)) return;
   const needed = `${version.join('.')} or newer`;
   const why = what === null ? '' : `, for ${what}`;
   const binary = terraformBinary();

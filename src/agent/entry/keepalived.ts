@@ -1,6 +1,5 @@
-import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
-import { asideFile, MACHINE_LAYOUT, MACHINE_PROGRAM, type VirtualIp } from '../../protocol/index.js';
+import { asideFile, isWithin, MACHINE_LAYOUT, MACHINE_PROGRAM, type VirtualIp } from '../../protocol/index.js';
 
 /** Milliseconds between the holder's announcements. Another node takes over after it has missed three. */
 export const ANNOUNCEMENT_MS = 500;
@@ -26,14 +25,7 @@ export function cardFor(address: string, own: string, cards: Cards): string {
   }
   const home = others.find((one) => one.address === own);
   if (home === undefined) throw new Error(`no network card has this machine's address ${own}`);
-  return ([home, ...others].find(({ cidr }) => cidr !== null && contains(cidr, address)) ?? home).card;
-}
-
-function contains(cidr: string, address: string): boolean {
-  const [base = '', prefix] = cidr.split('/');
-  const network = new BlockList();
-  network.addSubnet(base, Number(prefix));
-  return network.check(address);
+  return ([home, ...others].find(({ cidr }) => cidr !== null && isWithin(address, [cidr])) ?? home).card;
 }
 
 /**

@@ -17,10 +17,11 @@ export async function handOver(node: Node): Promise<void> {
     const own = await engine.leader(WITHIN);
     if (!own.is_self || !(await new Succession(node, new OtherMembers(node)).mayHandOver(own, Date.now()))) return;
     const { client_token } = await engine.cert(CERTIFICATE_MOUNT).login('agent', WITHIN);
-    await engine.withToken(client_token).stepDown(WITHIN);
+    await engine.withToken(client_token).stepDown({ ...WITHIN, onlySelf: true });
     const hasSuccessor = async () => {
-      const { leader_address: address } = await engine.leader(WITHIN);
-      return address && address !== own.leader_address ? true : undefined;
+      // Behind a load balancer, all nodes can have the same `api_addr`.
+      const { leader_cluster_address: address } = await engine.leader(WITHIN);
+      return address && address !== own.leader_cluster_address ? true : undefined;
     };
     if (!(await waitUntil(hasSuccessor, { ...WITHIN, intervalMs: 100 }))) return;
     node.log.info({}, 'leadership was handed over before the shutdown');

@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { assertOpenTofuPinned, OPENTOFU } from '../../engine/index.js';
 import { tryParseJson } from '../../lib/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { isBefore, QuorateError } from '../../schema/index.js';
 import { terraformFor } from '../../terraform/choose-binary.js';
+import { OLDEST_TERRAFORM } from '../../terraform/run.js';
 import { type Check, type Finding, fail, ok, outputOf, type Surroundings } from './finding.js';
 
-/** `replace_triggered_by`, which stacks use, came with 1.2; older versions are not tested. */
-const OLDEST = [1, 2] as const;
+const OLDEST = OLDEST_TERRAFORM.join('.');
 const NAMES = { terraform: 'Terraform', tofu: 'OpenTofu' } as const;
 const INSTALL =
-  `Install Terraform ${OLDEST.join('.')} or newer (https://developer.hashicorp.com/terraform/install), or OpenTofu ` +
+  `Install Terraform ${OLDEST} or newer (https://developer.hashicorp.com/terraform/install), or OpenTofu ` +
   '(https://opentofu.org/docs/intro/install) and `export TERRAFORM_BINARY_NAME=tofu`.';
 
 const versionOutput = z.object({ terraform_version: z.string() });
@@ -44,8 +44,6 @@ async function versionOf(program: string, surroundings: Surroundings): Promise<s
 
 function judge(program: string, version: string) {
   const name = program === 'terraform' || program === 'tofu' ? NAMES[program] : program;
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const old = major < OLDEST[0] || (major === OLDEST[0] && minor < OLDEST[1]);
-  if (!old) return ok('terraform', `${name} ${version}`);
-  return fail('terraform', `${name} ${OLDEST.join('.')} or newer is needed, this is ${version}`, INSTALL);
+  if (!isBefore(version, OLDEST, 2)) return ok('terraform', `${name} ${version}`);
+  return fail('terraform', `${name} ${OLDEST} or newer is needed, this is ${version}`, INSTALL);
 }

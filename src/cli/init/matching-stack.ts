@@ -11,6 +11,7 @@ import {
   needsSealPlugin,
   PORTS,
   redirectProblems,
+  type SealType,
   sealNamed,
   visible,
 } from '../../schema/index.js';
@@ -31,10 +32,15 @@ export interface Match {
 }
 
 const FACTORIES: Readonly<Record<string, string>> = {
+  shamir: 'shamir',
+  transit: 'transit',
+  static: 'static',
+  peers: 'peers',
+  pkcs11: 'pkcs11',
   awskms: 'awsKms',
   azurekeyvault: 'azureKeyVault',
   gcpckms: 'gcpCkms',
-};
+} satisfies Record<SealType, string>;
 
 /** Takes the place of a managed identity, which a node cannot use. */
 const APPLICATION_ID = 'APPLICATION-ID';

@@ -5,7 +5,7 @@ import { askPassword, type CommandIO, textOf } from '../../lib/index.js';
 import { isWebUrl, readUrl } from '../../operations/routine/notify.js';
 import { isSameHost } from '../../operations/set-up/accounts.js';
 import { type BackupBucket, probeBucket } from '../../operations/set-up/probe-bucket.js';
-import { type Host, hasCode, QuorateError } from '../../schema/index.js';
+import { type Host, hasCode, QuorateError, sizeIn } from '../../schema/index.js';
 import { answerTo } from '../confirm.js';
 import { printError } from '../exit.js';
 import { parseHost } from './host-list.js';
@@ -174,7 +174,7 @@ async function checkedBucket({ cwd, note }: CommandIO, bucket: BackupBucket, fil
   const credentials = await read().catch(() => '');
   if (credentials === '') {
     throw refusal(
-      `the bucket needs a readable credentials file of at most ${LONGEST_CREDENTIALS / 1024} KiB`,
+      `the bucket needs a readable credentials file of at most ${sizeIn(LONGEST_CREDENTIALS, 'KiB')}`,
       'Add --backup-credentials-file FILE, in the format of ~/.aws/credentials, with one access key.',
     );
   }

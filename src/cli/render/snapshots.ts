@@ -1,6 +1,13 @@
 import type { StoredSnapshot } from '../../cluster/index.js';
 import { engineCapabilities } from '../../engine/index.js';
-import { engineRelease, type Paint, plain, type SnapshotManifest, type StatusReport } from '../../schema/index.js';
+import {
+  engineRelease,
+  type Paint,
+  plain,
+  type SnapshotManifest,
+  type StatusReport,
+  sizeIn,
+} from '../../schema/index.js';
 import { table } from './table.js';
 
 /** Whether a snapshot is whole; `problem` says why it is not. */
@@ -84,5 +91,5 @@ export function renderVerdicts(verdicts: readonly SnapshotVerdict[], paint: Pain
 
 function bytes(size: number): string {
   if (size < 1024) return `${size} B`;
-  return size < 1024 * 1024 ? `${(size / 1024).toFixed(1)} KiB` : `${(size / 1024 / 1024).toFixed(1)} MiB`;
+  return sizeIn(size, size < 1024 ** 2 ? 'KiB' : 'MiB', (count) => count.toFixed(1));
 }

@@ -12,6 +12,7 @@ import {
   plain,
   type Refusal,
   type StatusReport,
+  sizeIn,
 } from '../../schema/index.js';
 import { daysAgo, renderEscrow } from './snapshots.js';
 import { type Cell, table } from './table.js';
@@ -130,7 +131,7 @@ function virtualIp({ virtual_ip: entry }: StatusReport): string[] {
 function snapshots({ snapshots }: StatusReport): string[] {
   if (!snapshots?.newest) return [];
   const { newest, size } = snapshots;
-  return ['', `newest snapshot ${newest}, ${((size ?? 0) / 1024).toFixed(0)} KB`];
+  return ['', `newest snapshot ${newest}, ${sizeIn(size ?? 0, 'KiB', Math.round)}`];
 }
 
 function drill({ restore_drill }: StatusReport, now: number): string[] {

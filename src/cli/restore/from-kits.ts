@@ -10,7 +10,7 @@ import { kitError, type OpenKit } from '../../operations/kits/format.js';
 import { type Progress, readProgress } from '../../operations/kits/progress.js';
 import { assertLost, assertStillLost, membersIn, type Search } from '../../operations/kits/survivors.js';
 import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
-import { reasonOf, type SnapshotManifest } from '../../schema/index.js';
+import { reasonOf, type SnapshotManifest, sizeIn } from '../../schema/index.js';
 import { SnapshotDir } from '../../snapshots/index.js';
 import { privateDir } from '../../terraform/private-directory.js';
 import { confirm } from '../confirm.js';
@@ -119,7 +119,7 @@ async function download({ io, options: { snapshot }, newest }: Run, backups: Bac
         : 'If you have one elsewhere, add --snapshot FILE.snap.';
     throw kitError(`${backups.location} has no such snapshot of the cluster ${newest.cluster_id}`, fix);
   }
-  io.note(`reading ${manifest.id} (${Math.ceil(manifest.size / 1e6)} MB)`);
+  io.note(`reading ${manifest.id} (${sizeIn(manifest.size, 'MB')})`);
   try {
     await into.adopt(manifest, await backups.archive(manifest));
   } catch (error) {

@@ -13,7 +13,7 @@ import {
 import { type CommandIO, textOf } from '../../lib/index.js';
 import { kitError, LARGEST_KIT_BYTES, type OpenKit, unpackKit } from '../../operations/kits/format.js';
 import { newestEdition } from '../../operations/kits/verify.js';
-import { onCode, reasonOf } from '../../schema/index.js';
+import { onCode, reasonOf, sizeIn } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
 
 export interface KitOptions {
@@ -32,7 +32,7 @@ export async function readGiven({ cwd }: CommandIO, file: string): Promise<Buffe
   try {
     const found = await stat(resolve(cwd, file));
     if (found.isFile() && found.size <= LARGEST_KIT_BYTES) return await readFile(resolve(cwd, file));
-    throw new Error(`expected a file of at most ${LARGEST_KIT_BYTES / 1024 ** 2} MiB`);
+    throw new Error(`expected a file of at most ${sizeIn(LARGEST_KIT_BYTES, 'MiB')}`);
   } catch (error) {
     throw kitError(`${file} cannot be read: ${reasonOf(error)}`, 'Check its path.');
   }

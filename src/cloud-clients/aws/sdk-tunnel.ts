@@ -1,8 +1,8 @@
 import { Duplex } from 'node:stream';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { SignatureV4 } from '@smithy/signature-v4';
-import { EnvHttpProxyAgent, WebSocket } from 'undici';
-import { proxyAgent, proxyOptions } from '../../lib/index.js';
+import { Agent, buildConnector, WebSocket } from 'undici';
+import { proxyAgent, proxyConnector } from '../../lib/index.js';
 import { awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { ConnectEndpoint } from './tunnel.js';
@@ -54,7 +54,7 @@ export async function tunnelAddress(
 export async function webSocketStream(address: URL): Promise<Duplex> {
   const socket = new WebSocket(
     address,
-    proxyAgent() ? { dispatcher: new EnvHttpProxyAgent(proxyOptions()) } : undefined,
+    proxyAgent() ? { dispatcher: new Agent({ connect: proxyConnector(buildConnector({})) }) } : undefined,
   );
   socket.binaryType = 'arraybuffer';
   const stream = new Duplex({

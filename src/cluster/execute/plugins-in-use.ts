@@ -1,8 +1,13 @@
 // Which plugins a cluster uses, and whether another engine or image has them.
 import { isDeepStrictEqual } from 'node:util';
 import type { EngineClient, Mount } from '../../engine/index.js';
-import { type CataloguePlugin, type EngineRelease, type PluginList, pluginLabel } from '../../schema/index.js';
-import { compareVersions } from '../versions.js';
+import {
+  type CataloguePlugin,
+  compareVersions,
+  type EngineRelease,
+  type PluginList,
+  pluginLabel,
+} from '../../schema/index.js';
 
 type MountedPlugin = Pick<
   Mount,

@@ -1,5 +1,5 @@
 import { type AutopilotConfiguration, type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
-import { type AutopilotSettings, hasPeerSeal } from '../../schema/index.js';
+import { type AutopilotSettings, hasPeerSeal, parseDuration } from '../../schema/index.js';
 import type { ClusterView } from '../access.js';
 import type {
   CustodyState,
@@ -159,18 +159,10 @@ export async function readMembership(active: EngineClient): Promise<Membership> 
 function autopilotSettings(configuration: AutopilotConfiguration): AutopilotSettings {
   return {
     cleanupDeadServers: configuration.cleanup_dead_servers,
-    deadServerLastContactThreshold: seconds(configuration.dead_server_last_contact_threshold),
-    lastContactThreshold: seconds(configuration.last_contact_threshold),
+    deadServerLastContactThreshold: parseDuration(configuration.dead_server_last_contact_threshold),
+    lastContactThreshold: parseDuration(configuration.last_contact_threshold),
     maxTrailingLogs: configuration.max_trailing_logs,
     minQuorum: configuration.min_quorum,
-    serverStabilizationTime: seconds(configuration.server_stabilization_time),
+    serverStabilizationTime: parseDuration(configuration.server_stabilization_time),
   };
-}
-
-const UNITS: Readonly<Record<string, number>> = { ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3600 };
-
-/** A Go duration in seconds. */
-export function seconds(duration: string): number {
-  const parts = [...duration.matchAll(/(\d+(?:\.\d+)?)(\D+)/g)];
-  return parts.reduce((sum, [, value = '0', unit = 's']) => sum + Number(value) * (UNITS[unit] ?? 0), 0);
 }

@@ -1,5 +1,5 @@
+import { compareVersions } from '../../schema/index.js';
 import { type Desired, type Observed, votingOf } from '../model/index.js';
-import { compareVersions } from '../versions.js';
 import { isProvenDead } from './node-state.js';
 
 type PlanInput = { readonly desired: Desired; readonly observed: Observed };

@@ -1,5 +1,5 @@
+import { compareVersions } from '../../schema/index.js';
 import type { NodeReport, Observed, ObservedNode } from '../model/index.js';
-import { compareVersions } from '../versions.js';
 import { nodeOf, type PlanContext, recordOf } from './context.js';
 import { formerSeal, sealInForce } from './seal-change.js';
 

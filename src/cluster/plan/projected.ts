@@ -1,6 +1,6 @@
 import type { EngineCapabilities } from '../../engine/index.js';
+import { compareVersions } from '../../schema/index.js';
 import type { Desired, Membership, NodeReport, Observed, ObservedNode, RaftServer } from '../model/index.js';
-import { compareVersions } from '../versions.js';
 
 /** A projected observation, and its time. */
 export interface Projected {

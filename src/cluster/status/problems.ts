@@ -7,6 +7,7 @@ import {
   type Problem,
   type SnapshotState,
   type StatusReport,
+  sizeIn,
 } from '../../schema/index.js';
 import type { MachineView } from '../access.js';
 import type { Observation } from '../observe/observe.js';
@@ -310,5 +311,5 @@ export function wrongClocks({ nodes }: Pick<Observation, 'nodes'>): Problem[] {
 }
 
 function inMib(bytes: number): string {
-  return `${Math.floor(bytes / 1024 ** 2)} MiB`;
+  return sizeIn(bytes, 'MiB', Math.floor);
 }

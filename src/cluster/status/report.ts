@@ -1,4 +1,5 @@
 import {
+  compareVersions,
   deployCommand,
   describeStep,
   destroyCommand,
@@ -29,7 +30,6 @@ import { wrappingProblems } from '../peer-seal/wrapping.js';
 import { decide, joiningProblem, noteObservation, possibleLeaders, unanswered } from '../plan/index.js';
 import { type ClusterSpec, membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
-import { compareVersions } from '../versions.js';
 import { causeOf, withCause } from './cause.js';
 import { expiringCertificates, expiringNames } from './certificates.js';
 import {

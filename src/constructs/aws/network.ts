@@ -5,6 +5,7 @@ import { Subnet } from '@cdktf/provider-aws/lib/subnet/index.js';
 import { Vpc } from '@cdktf/provider-aws/lib/vpc/index.js';
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
+import { ipv4Of, parseRange } from '../../schema/index.js';
 import { pinned } from '../pinned.js';
 import { natRouteTables } from './nat.js';
 
@@ -89,12 +90,10 @@ const SMALLEST = 28;
  * @throws Error when the VPC's CIDR is invalid, or too small for subnets of /28, the smallest that AWS allows.
  */
 export function subnetCidr(cidr: string, index: number): string {
-  const [, a, b, c, d, length] = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(cidr) ?? [];
-  const bits = Number(length) + BITS;
-  if (length === undefined || Number(length) < 16 || bits > SMALLEST) {
+  const [address = '', length] = cidr.split('/');
+  const [base, bits] = [parseRange(address), Number(length) + BITS];
+  if (!base || parseRange(cidr)?.family !== 4 || !(Number(length) >= 16 && bits <= SMALLEST)) {
     throw new Error(`A network is written like 10.20.0.0/20, from /16 to /${SMALLEST - BITS}, received '${cidr}'`);
   }
-  const base = ((Number(a) * 256 + Number(b)) * 256 + Number(c)) * 256 + Number(d);
-  const address = base + index * 2 ** (32 - bits);
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.')}/${bits}`;
+  return `${ipv4Of(Number(base.low) + index * 2 ** (32 - bits))}/${bits}`;
 }

@@ -1,6 +1,6 @@
 // Google Cloud allows all egress by default. These rules close the internet, and leave private ranges to the network's owner.
-import { BlockList } from 'node:net';
 import { Fn, type TerraformResource } from 'cdktf';
+import { AddressSet } from '../../schema/index.js';
 import type { Network, Project } from './network.js';
 import type { GooglePlatformProps } from './props.js';
 
@@ -51,7 +51,8 @@ export function egressOf(
   const deny = subnet ? [{ protocol: 'all' }] : ALL_BUT_HTTPS;
   const denied = rule(
     'no_internet',
-    { priority: 1000, destination_ranges: rangesOutside([...PRIVATE, cidr]), deny },
+    // A firewall rule takes no exceptions.
+    { priority: 1000, destination_ranges: AddressSet.of([...PRIVATE, cidr]).complement.networks, deny },
     allowed,
   );
   if (subnet || !outboundHttps) return [...allowed, denied];
@@ -63,18 +64,4 @@ export function egressOf(
     source_subnetwork_ip_ranges_to_nat: 'ALL_SUBNETWORKS_ALL_IP_RANGES',
   });
   return [...allowed, denied, nat];
-}
-
-/** All other IPv4 addresses, as CIDRs: a firewall rule takes no exceptions. */
-function rangesOutside(excluded: readonly string[], first = 0, prefix = 0): string[] {
-  const address = [24, 16, 8, 0].map((shift) => (first >>> shift) & 255).join('.');
-  const overlapping = excluded.flatMap((range) => {
-    const [base = '', length] = range.split('/');
-    const wider = new BlockList();
-    wider.addSubnet(base, Math.min(prefix, Number(length)));
-    return wider.check(address) ? [Number(length)] : [];
-  });
-  if (overlapping.length === 0) return [`${address}/${prefix}`];
-  if (overlapping.some((length) => length <= prefix)) return [];
-  return [first, first + 2 ** (31 - prefix)].flatMap((half) => rangesOutside(excluded, half, prefix + 1));
 }

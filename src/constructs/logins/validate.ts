@@ -1,7 +1,6 @@
 // Unlike elsewhere, an unknown option is an error here: ignoring a misspelt restriction would admit more workloads.
 import * as z from 'zod';
-import { authPath } from '../../schema/index.js';
-import { secondsOf } from '../period.js';
+import { authPath, secondsOf } from '../../schema/index.js';
 
 const text = (pattern: RegExp, expected: string) => z.string(`expected ${expected}`).regex(pattern);
 const seconds = text(/^[1-9]\d{0,5}[smhd]$/, "a time such as '15m' or '8h'").transform(secondsOf);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hasCode, listenerOf } from '../../schema/index.js';
+import { hasCode, listenerOf, sizeIn } from '../../schema/index.js';
 import type { HostShell } from './shell.js';
 
 /** `has FILE SHA256`. OpenSSL uses the processor's SHA instructions, and is five times as fast as Debian's coreutils. */
@@ -80,7 +80,7 @@ export class Staging {
 
   #report({ file, bytes }: Archive, sentBytes: number): void {
     this.progress(
-      `copy ${file} to ${this.shell.host.address}: ${Math.ceil(sentBytes / 1e6)} of ${Math.ceil(bytes / 1e6)} MB`,
+      `copy ${file} to ${this.shell.host.address}: ${Math.ceil(sentBytes / 1e6)} of ${sizeIn(bytes, 'MB')}`,
     );
   }
 

@@ -1,5 +1,11 @@
 import semver from 'semver';
-import { architecture as architectures, type EngineRelease, minorOf, QuorateError } from '../../schema/index.js';
+import {
+  architecture as architectures,
+  type EngineRelease,
+  isBefore,
+  minorOf,
+  QuorateError,
+} from '../../schema/index.js';
 import { acquireEngine, acquireEntry } from './acquire.js';
 import { asQuorateError, checksumMismatch, isNotFound } from './failures.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
@@ -186,7 +192,6 @@ function nearestOf(version: string, versions: readonly string[]): string[] {
   const sorted = versions.toSorted(semver.compare);
   const sameMinor = sorted.filter((one) => minorOf(one) === minorOf(version));
   const pool = sameMinor.length > 0 ? sameMinor : sorted;
-  // Not semver's: a typed version may have leading zeros.
-  const isOlder = (one: string) => one.localeCompare(version, 'en', { numeric: true }) < 0;
+  const isOlder = (one: string) => isBefore(one, version, 3);
   return [...pool.filter(isOlder).slice(-2), ...pool.filter((one) => !isOlder(one)).slice(0, 2)];
 }

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { loginName, ShellSession, SystemSsh } from '../../channel/index.js';
 import { hexSha256, shellWord } from '../../lib/index.js';
-import { type Host, hasCode, QuorateError, visible } from '../../schema/index.js';
+import { type Host, hasCode, QuorateError, sizeIn, visible } from '../../schema/index.js';
 import { type Bucket, type Condition, inByteOrder, type Refusal } from '../bucket.js';
 import { definitionsFor, EXIT } from './script.js';
 
@@ -62,7 +62,7 @@ export class SshDirectory implements Omit<Bucket, 'upload'> {
 
   async put(key: string, body: Uint8Array, condition?: Condition): Promise<string> {
     if (body.length > LARGEST_BYTES) {
-      const limit = `${LARGEST_BYTES / 1024 ** 2} MiB`;
+      const limit = sizeIn(LARGEST_BYTES, 'MiB');
       throw problem(`it has ${body.length} bytes, and the limit is ${limit}`, 'Move the store to a bucket.');
     }
     const expected = condition === undefined ? 'any' : 'absent' in condition ? 'absent' : condition.etag;

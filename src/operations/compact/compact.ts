@@ -3,7 +3,7 @@
 import { leaderOf, membersOf } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster, withCluster } from '../../environment/index.js';
 import { type CommandIO, waitUntil } from '../../lib/index.js';
-import { deployCommand, QuorateError, type StatusReport } from '../../schema/index.js';
+import { deployCommand, QuorateError, type StatusReport, sizeIn } from '../../schema/index.js';
 import { planIn } from '../../terraform/stack-plan.js';
 import { busyWith } from '../heal/busy.js';
 import { machineAddress } from '../heal/only-replaces.js';
@@ -177,7 +177,7 @@ function reportOf(environment: string, before: Files, after: Files): CompactionR
 }
 
 export function size(bytes: number | null): string {
-  return bytes === null ? 'unknown' : `${(bytes / 1024 ** 2).toFixed(0)} MiB`;
+  return bytes === null ? 'unknown' : sizeIn(bytes, 'MiB', Math.round);
 }
 
 /** How large the data files of all nodes are, who is the leader, and what its log is like; undefined before the first deploy. */

@@ -11,7 +11,7 @@ import {
   SERVING_MS,
   SPACE_FACTOR,
 } from '../../sandbox/index.js';
-import type { EngineRelease, QuorateError } from '../../schema/index.js';
+import { type EngineRelease, type QuorateError, sizeIn } from '../../schema/index.js';
 import { AuditSinks } from './audit-sinks.js';
 import { refusal } from './input-files.js';
 import { isolationLine, type RehearsalReport, type Untried } from './report.js';
@@ -111,7 +111,7 @@ export class ForeignCopy {
   async restore(program: Program, audit = true): Promise<void> {
     const { sandbox, request, snapshot } = this;
     const name = releaseName(program.release);
-    request.progress(`restoring ${Math.ceil(snapshot.bytes / 1e6)} MB into ${name}, the current release`);
+    request.progress(`restoring ${sizeIn(snapshot.bytes, 'MB')} into ${name}, the current release`);
     const { raft } = await sandbox.initialize(program, request.settings);
     this.hasData = true;
     const limits = { signal: request.signal, deadlineMs: SERVING_MS };

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { textOf } from '../../lib/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf, sizeIn } from '../../schema/index.js';
 
 /** Configurations, keys and credentials are small. A larger file is another one than was meant. */
 const LARGEST_BYTES = 1024 * 1024;
@@ -20,7 +20,7 @@ export async function givenFile(path: string, what: string, largest = LARGEST_BY
   try {
     const file = await open(path);
     const bytes = Buffer.concat(await file.createReadStream({ end: largest }).toArray());
-    if (bytes.length > largest) throw new Error(`${path} has more than ${largest / 2 ** 20} MB`);
+    if (bytes.length > largest) throw new Error(`${path} has more than ${sizeIn(largest, 'MiB')}`);
     return bytes;
   } catch (cause) {
     throw refusal(`${what} cannot be read: ${reasonOf(cause)}`, 'Specify a file that this user can read.', cause);

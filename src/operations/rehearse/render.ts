@@ -1,5 +1,5 @@
 import { type CheckKind, some } from '../../sandbox/index.js';
-import { seconds } from '../../schema/index.js';
+import { seconds, sizeIn } from '../../schema/index.js';
 import type { Document, Item, Section } from './document.js';
 import type { Note } from './notes.js';
 import { type Break, type Coverage, isolationLine, type RehearsalReport, type Untried } from './report.js';
@@ -68,7 +68,7 @@ export function snapshotLine(
 ): string {
   const { taken, bytes, entries, nodes, seal } = snapshot;
   const name = cluster ? `${cluster.name} (${cluster.id})` : 'a cluster whose name is encrypted';
-  return `${name} as of ${taken.slice(0, 19)}Z: ${megabytes(bytes)} in ${entries} entries, ${counted(nodes, 'node')}, seal ${seal.type}`;
+  return `${name} as of ${taken.slice(0, 19)}Z: ${sizeIn(bytes, 'MB')} in ${entries} entries, ${counted(nodes, 'node')}, seal ${seal.type}`;
 }
 
 export function triedLine({ tried }: Coverage): string {
@@ -91,10 +91,6 @@ function replayLine({ replay }: RehearsalReport): string {
   return ` Audit log: ${replay.checked} of ${replay.requests} successful requests checked.${rest}`;
 }
 
-function megabytes(bytes: number): string {
-  return `${Math.ceil(bytes / 1e6)} MB`;
-}
-
 /** The table of releases, and whether each row is bad. */
 function rowsOf({ runs }: RehearsalReport): { readonly cells: string[]; readonly isBad: boolean }[] {
   return runs.map(({ release, restart_ms, memory_bytes, passed, failed }, index) => ({
@@ -103,7 +99,11 @@ function rowsOf({ runs }: RehearsalReport): { readonly cells: string[]; readonly
       index === 0 ? `${release} (now)` : release,
       ...(restart_ms === null
         ? ['does not become active', '', '']
-        : [seconds(restart_ms), megabytes(memory_bytes), `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}`]),
+        : [
+            seconds(restart_ms),
+            sizeIn(memory_bytes, 'MB'),
+            `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}`,
+          ]),
     ],
   }));
 }

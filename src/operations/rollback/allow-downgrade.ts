@@ -1,6 +1,13 @@
-import type { DowngradeRecord, PlanContext } from '../../cluster/index.js';
-import { assertLed, chooseSnapshot, compareVersions, lossOf, readPlanContext, remember } from '../../cluster/index.js';
-import { QuorateError } from '../../schema/index.js';
+import {
+  assertLed,
+  chooseSnapshot,
+  type DowngradeRecord,
+  lossOf,
+  type PlanContext,
+  readPlanContext,
+  remember,
+} from '../../cluster/index.js';
+import { compareVersions, QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, Preparation } from '../job/job.js';
 

@@ -5,7 +5,7 @@ import { architectureOfProcessor, type HostShell } from '../../drivers/index.js'
 import type { Environment } from '../../environment/index.js';
 import { nodeFile } from '../../image/index.js';
 import { hexSha256 } from '../../lib/index.js';
-import { type Host, QuorateError, reasonOf } from '../../schema/index.js';
+import { type Host, QuorateError, reasonOf, sizeIn } from '../../schema/index.js';
 import { outputOf } from '../../terraform/synthesis.js';
 import { recordServiceUrl } from '../backup/records.js';
 import { isWebUrl } from '../routine/notify.js';
@@ -73,7 +73,7 @@ async function sendPrograms({ context, service, shell }: Access): Promise<void> 
   if (!architecture)
     throw new QuorateError('QRT-SET-UP', `${address} is ${processor}`, 'Use a server that is x86_64 or aarch64.');
   const announce = (what: string, bytes: number) =>
-    context.progress(`${address} gets ${what} (${Math.ceil(bytes / 1e6)} MB)`);
+    context.progress(`${address} gets ${what} (${sizeIn(bytes, 'MB')})`);
   context.progress(`preparing Node.js, Quorate and OpenTofu for ${address}`);
   const files = await programFiles(context, architecture);
   const image = {

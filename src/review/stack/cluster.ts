@@ -1,5 +1,5 @@
 // Rows for `quorate_cluster`.
-import { isSecondary, PORTS } from '../../schema/index.js';
+import { isBefore, isSecondary, PORTS } from '../../schema/index.js';
 import type { quorateCluster, StateOf } from '../../schema/resources/index.js';
 import { field, isRecord, stringField } from '../value/json.js';
 import { UNKNOWN } from '../value/show.js';
@@ -38,7 +38,7 @@ const engine: Judge = ({ before, after }) => {
     const summary = `${from} ${old} → ${to} ${next}`;
     return [{ summary, related, code: 'QRV-ENGINE-REPLACED', reason: 'no way back', irreversible: 'no way back' }];
   }
-  const isOlder = `${next}`.localeCompare(`${old}`, 'en', { numeric: true }) < 0;
+  const isOlder = isBefore(`${next}`, `${old}`, 3);
   const irreversible = isOlder
     ? 'restoring the older snapshot discards later writes'
     : 'one-way once a new node has led';

@@ -1,5 +1,5 @@
 // Compares two values of a resource along their rows.
-import { withUnixLineEnds } from '../../schema/index.js';
+import { periodOf, withUnixLineEnds } from '../../schema/index.js';
 import { canonical, equal } from '../value/equal.js';
 import { field, isRecord, isUnset } from '../value/json.js';
 import { UNKNOWN } from '../value/show.js';
@@ -91,9 +91,6 @@ function summaryOf({ option, before, after }: Difference, format: Leaf['format']
   return `${option}: ${show(before)} → ${show(after)}`;
 }
 
-const UNITS = Object.entries({ d: 86_400, h: 3600, m: 60 });
-
 function period(seconds: number): string {
-  const [unit, size] = UNITS.find(([, one]) => seconds % one === 0) ?? ['s', 1];
-  return seconds === 0 ? 'not set' : `${seconds / size}${unit}`;
+  return seconds === 0 ? 'not set' : periodOf(seconds);
 }

@@ -1,5 +1,6 @@
 // The rows of the table of options, and the comparisons that several rows share.
-import { isEverywhere, parseRange } from '../semantic/network/address.js';
+
+import { isEverywhere, parseRange } from '../../schema/index.js';
 import { canonical } from '../value/equal.js';
 import type { Code } from '../verdict/catalogue.js';
 

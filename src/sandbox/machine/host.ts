@@ -12,6 +12,7 @@ import {
   needsSealPlugin,
   QuorateError,
   type SnapshotManifest,
+  sizeIn,
 } from '../../schema/index.js';
 import type { CopyHost } from '../cluster-copy.js';
 import { machineSealAccess, sealEndpoints, settingsOf } from '../cluster-seal.js';
@@ -148,7 +149,7 @@ async function assertFree(machine: string, found: Opened, manifest: SnapshotMani
   const sizes = await Promise.all((local ? filesOf(local) : []).map(async (file) => (await stat(file)).size));
   const needed = sizes.reduce((sum, size) => sum + size, SPACE_FACTOR * manifest.size + RESERVE_BYTES);
   if (found.freeBytes >= needed) return;
-  throw noSpace(machine, `it needs ${Math.ceil(needed / 1e6)} MB, and has ${Math.floor(found.freeBytes / 1e6)} MB`);
+  throw noSpace(machine, `it needs ${sizeIn(needed, 'MB')}, and has ${sizeIn(found.freeBytes, 'MB', Math.floor)}`);
 }
 
 async function sent(unit: TrialUnit, local: EngineBinary): Promise<EngineBinary> {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type EngineClient, enginePath } from '../../engine/index.js';
+import { parseDuration } from '../../schema/index.js';
 import { handlerOf, type Route } from './api.js';
 import { Failure, type Fields, must, same, some, spread, type Trial, withoutPath } from './check.js';
 import type { Survey } from './survey.js';
@@ -140,14 +141,12 @@ function comparable(value: unknown): unknown {
   return (typeof value === 'object' && Object.keys(value ?? {}).length === 0) || !value ? undefined : value;
 }
 
-const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
-
 /** Whether a value is the default of its setting, or empty: objects that are older than a setting have no value for it. */
 export function isDefault(value: unknown, standard: unknown): boolean {
   if (comparable(value) === undefined) return !(value === false && standard === true);
   const plain = (one: unknown) => {
-    const parts = /^(\d+[smh])+$/.test(String(one)) ? [...String(one).matchAll(/(\d+)([smh])/g)] : undefined;
-    return String(parts?.reduce((sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0), 0) ?? one);
+    const seconds = parseDuration(String(one));
+    return String(Number.isNaN(seconds) ? one : seconds);
   };
   return plain(value) === '0' || plain(value) === plain(standard);
 }

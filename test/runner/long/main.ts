@@ -5,8 +5,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { runTool } from '../../../scripts/setup/child.mjs';
 // @ts-expect-error -- the same
 import { installFor } from '../../../scripts/setup/test-programs.mjs';
-import { secondsOf } from '../../../src/constructs/period.js';
-import { duration } from '../../../src/schema/seconds.js';
+import { duration, secondsOf } from '../../../src/schema/seconds.js';
 import { ROOT } from '../imports.js';
 import { affecting, changedSince, headOf } from './changes.js';
 import { readResults, recordResult } from './results.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { compareVersions, judgePair, parseVersion } from '../../../src/cluster/versions.js';
-import type { EngineName } from '../../../src/schema/index.js';
+import { judgePair } from '../../../src/cluster/versions.js';
+import { compareVersions, type EngineName, parseVersion } from '../../../src/schema/index.js';
 
 function verdict(from: string, to: string, engine: EngineName = 'vault'): string {
   return judgePair({ name: engine, version: from }, { name: engine, version: to }).verdict;

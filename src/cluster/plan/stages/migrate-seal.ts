@@ -1,5 +1,5 @@
+import { compareVersions } from '../../../schema/index.js';
 import { quorumOf } from '../../model/index.js';
-import { compareVersions } from '../../versions.js';
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, refused, type Stage, step, waitFor } from '../decision.js';
 import { isProvenDead } from '../node-state.js';

@@ -1,4 +1,4 @@
-import { compareVersions } from '../../versions.js';
+import { compareVersions } from '../../../schema/index.js';
 import { type Stage, step } from '../decision.js';
 import { isReturning } from '../downgrade.js';
 import { moveFrom } from './leadership.js';

@@ -1,5 +1,5 @@
-import { type EngineRelease, rehearseCommand } from '../../../schema/index.js';
-import { compareVersions, judgePair, type PairVerdict } from '../../versions.js';
+import { compareVersions, type EngineRelease, rehearseCommand } from '../../../schema/index.js';
+import { judgePair, type PairVerdict } from '../../versions.js';
 import { nodeOf, type PlanContext } from '../context.js';
 import { held, refused, type Stage, step } from '../decision.js';
 import { isLedByOther, isPastReturn, isReturning } from '../downgrade.js';

@@ -1,6 +1,7 @@
 // Compares whom a firewall admits to the clients' port with whom it will admit once a node redirects that port.
 import { isDeepStrictEqual } from 'node:util';
 import {
+  AddressSet,
   BLOCK_PORTS,
   blocksOn,
   type ClientListener,
@@ -10,7 +11,6 @@ import {
   visible,
 } from '../../../schema/index.js';
 import type { HostProblem } from '../requirements.js';
-import { AddressSet } from './address-set.js';
 import type { Firewall } from './read.js';
 import { type Outcome, outcomeOf, sourcesIn } from './ruleset.js';
 

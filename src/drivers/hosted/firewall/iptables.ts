@@ -1,6 +1,5 @@
 // Reads the output of iptables-save, which also has the rules of ufw.
-import { BLOCK_PORTS } from '../../../schema/index.js';
-import { AddressSet } from './address-set.js';
+import { AddressSet, BLOCK_PORTS } from '../../../schema/index.js';
 import { FIREWALLS } from './commands.js';
 import type { Routes } from './routes.js';
 import {

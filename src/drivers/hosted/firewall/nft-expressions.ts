@@ -1,5 +1,6 @@
 // The conditions of nftables rules, as libnftables-json(5) describes them.
-import { AddressSet } from './address-set.js';
+
+import { AddressSet } from '../../../schema/index.js';
 import type { Routes } from './routes.js';
 import {
   allIf,

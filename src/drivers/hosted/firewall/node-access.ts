@@ -1,6 +1,12 @@
 // Whom a server's firewall keeps away from a node that is already running.
-import { type IdentityDocument, ipOf, listenerOf, PRIVATE_NETWORKS, visible } from '../../../schema/index.js';
-import { AddressSet } from './address-set.js';
+import {
+  AddressSet,
+  type IdentityDocument,
+  ipOf,
+  listenerOf,
+  PRIVATE_NETWORKS,
+  visible,
+} from '../../../schema/index.js';
 import { UNUSED_PORT } from './client-access.js';
 import type { Firewall } from './read.js';
 import { isBeforeRedirect, type Outcome, outcomeOf, sourcesIn } from './ruleset.js';

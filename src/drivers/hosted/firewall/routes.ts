@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { AddressSet } from './address-set.js';
+import { AddressSet } from '../../../schema/index.js';
 import { anyOf, type Match } from './ruleset.js';
 
 const device = z.object({ dev: z.string().optional() });

@@ -1,6 +1,6 @@
 // A server's packet filter in a form that nftables and iptables share, and what it does with a new TCP connection from
 // each IPv4 address. A condition that is not understood counts as both true and false.
-import { AddressSet } from './address-set.js';
+import { AddressSet } from '../../../schema/index.js';
 
 const { ALL, NONE } = AddressSet;
 

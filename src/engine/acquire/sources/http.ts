@@ -1,5 +1,6 @@
 import type { Dispatcher } from 'undici';
-import { privateCaFix, proxyOptions } from '../../../lib/index.js';
+import { privateCaFix, proxyConnector } from '../../../lib/index.js';
+import { sizeIn } from '../../../schema/index.js';
 import { SourceUnavailable } from '../failures.js';
 
 /** Release sites may redirect. The file is verified, wherever it comes from. */
@@ -13,10 +14,13 @@ const HEADERS = { 'user-agent': 'quorate' };
 /** An HTTP client that honours HTTPS_PROXY and NO_PROXY, follows redirects, and gives up when a site stays silent. */
 export async function openHttp(env: NodeJS.ProcessEnv): Promise<Http> {
   // Loaded on demand, because every deploy takes engines from the cache and does not need it.
-  const { EnvHttpProxyAgent, interceptors } = await import('undici');
-  const timeouts = { connect: { timeout: 10_000 }, headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS };
+  const { Agent, buildConnector, interceptors } = await import('undici');
+  const timeouts = { headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS };
   const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTIONS });
-  return new Http(() => new EnvHttpProxyAgent({ ...proxyOptions(env), ...timeouts }), redirect);
+  return new Http(
+    () => new Agent({ connect: proxyConnector(buildConnector({ timeout: 10_000 }), env), ...timeouts }),
+    redirect,
+  );
 }
 
 export class Http {
@@ -63,7 +67,7 @@ export class Http {
     try {
       for await (const chunk of body as AsyncIterable<Buffer>) {
         size += chunk.length;
-        if (size > most) throw new Error(`it sent more than ${most / 1024 / 1024} MiB`);
+        if (size > most) throw new Error(`it sent more than ${sizeIn(most, 'MiB')}`);
         chunks.push(chunk);
       }
     } catch (error) {

@@ -1,7 +1,14 @@
 // Which settings of an installation a stack can have. Text is copied only from attributes that are known to hold no
 // secret, and what is left behind is listed without its value.
 import { engineCapabilities, optionsProblem } from '../../../engine/index.js';
-import { type EngineOptions, engineOptions, entrySize, outwardProxy, visible } from '../../../schema/index.js';
+import {
+  type EngineOptions,
+  engineOptions,
+  entrySize,
+  outwardProxy,
+  parseDuration,
+  visible,
+} from '../../../schema/index.js';
 import type { Discovery } from './read.js';
 import { sealSources } from './seal.js';
 import { isTrue, OVERRIDES, type Setting } from './settings.js';
@@ -19,21 +26,16 @@ export interface CarriedOver {
 type Tree = Readonly<Record<string, unknown>>;
 type Convert = (text: string) => unknown;
 
-const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
-const PERIOD = /^(\d+|(\d+(\.\d+)?[smhd])+)$/;
-const seconds: Convert = (text) =>
-  PERIOD.test(text) &&
-  [...text.matchAll(/([\d.]+)(\D?)/g)].reduce((sum, [, n, unit = '']) => sum + Number(n) * (SECONDS[unit] ?? 1), 0);
 const list = (text: string) => text.split(/[\s,]+/).filter(Boolean);
 const lower: Convert = (text) => text.toLowerCase().replace(/^err$/, 'error').replace('warning', 'warn');
 
 /** Attributes that are options of the engine, in an order in which each is valid without the later ones. */
 const OPTIONS: readonly (readonly [attribute: RegExp, option: string, Convert])[] = [
   [/^(log_level|log_format)$/, '$1', lower],
-  [/^max_lease_ttl$/, '$&', seconds],
-  [/^default_lease_ttl$/, '$&', seconds],
-  [/^default_(max_request_duration)$/, '$1', seconds],
-  [/^listener.tcp.(max_request_duration)$/, '$1', seconds],
+  [/^max_lease_ttl$/, '$&', parseDuration],
+  [/^default_lease_ttl$/, '$&', parseDuration],
+  [/^default_(max_request_duration)$/, '$1', parseDuration],
+  [/^listener.tcp.(max_request_duration)$/, '$1', parseDuration],
   [/^listener.tcp.(max_request_size)$/, '$1', Number],
   [/^listener.tcp.(tls_min_version)$/, '$1', String],
   [/^listener.tcp.x_forwarded_for_authorized_addrs$/, 'forwarded_for.from', list],
@@ -43,7 +45,7 @@ const OPTIONS: readonly (readonly [attribute: RegExp, option: string, Convert])[
   [/^telemetry.(statsd|statsite|dogstatsd)_addr(ess)?$/, 'telemetry.$1_address', String],
   [/^telemetry.dogstatsd_tags$/, '$&', list],
   [/^(user_lockout.\w+).lockout_threshold$/, '$1.threshold', Number],
-  [/^(user_lockout.\w+).lockout_(duration|counter_reset)$/, '$1.$2', seconds],
+  [/^(user_lockout.\w+).lockout_(duration|counter_reset)$/, '$1.$2', parseDuration],
   [/^(user_lockout.\w+).disable_lockout$/, '$1.disabled', isTrue],
 ];
 
@@ -165,7 +167,7 @@ function verbatimProblem(name: string, { path, value }: Setting): string | null 
   const refused = optionsProblem({ configuration: JSON.stringify(withValue({}, path, checked)) });
   if (refused !== null)
     return refused.replace(/^configuration:? [^:]*(?:(is a secret).*|: )/, '$1').replace(/; leave it out$/, '');
-  const isPlain = SECTION.test(name) && (typed({ path, value }) !== value || PERIOD.test(`${value}`));
+  const isPlain = SECTION.test(name) && (typed({ path, value }) !== value || parseDuration(`${value}`) >= 0);
   return isPlain || TEXT.test(name) ? null : 'unless it is a secret, add it to the option `configuration`';
 }
 

@@ -2,13 +2,16 @@
 import { posix } from 'node:path';
 import type { HostShell } from '../../../drivers/index.js';
 import { textOf } from '../../../lib/index.js';
+import { type SealType, sealType } from '../../../schema/index.js';
 import { type EngineProcess, readFiles, variableOf } from './process.js';
 import type { Settings } from './settings.js';
 
 type Sources = Readonly<Record<string, string>>;
 
 /** Where the engines look for each value, in their order: variables in upper case, attributes in lower case. */
-const SOURCES: Readonly<Record<string, { readonly options: Sources; readonly secrets: Sources }>> = {
+const SOURCES: Readonly<Record<SealType, { readonly options: Sources; readonly secrets: Sources } | null>> = {
+  shamir: null,
+  peers: null,
   transit: {
     options: {
       address: 'address VAULT_ADDR',
@@ -66,6 +69,9 @@ const SOURCES: Readonly<Record<string, { readonly options: Sources; readonly sec
   },
 };
 
+/** Null for a seal without a stanza, and for one that Quorate does not know. */
+const sourcesOf = (type: string) => SOURCES[sealType.catch('shamir').parse(type)];
+
 export interface InstalledSeal {
   /** Named as in a `SealConfiguration`. Nothing in them is secret. */
   readonly options: Readonly<Record<string, string>>;
@@ -75,7 +81,7 @@ export interface InstalledSeal {
 
 /** The attributes and variables that {@link readSeal} understands. */
 export function sealSources(type: string): string[] {
-  const { options = {}, secrets = {} } = SOURCES[type] ?? {};
+  const { options = {}, secrets = {} } = sourcesOf(type) ?? {};
   return Object.values({ ...options, ...secrets }).flatMap((names) => names.split(' '));
 }
 
@@ -102,8 +108,8 @@ export async function readSeal(
     }
     return found;
   };
-  const { ca_cert, ...options } = await read(SOURCES[type]?.options);
-  const { id, text, file } = await read(SOURCES[type]?.secrets);
+  const { ca_cert, ...options } = await read(sourcesOf(type)?.options);
+  const { id, text, file } = await read(sourcesOf(type)?.secrets);
   const certificates = ca_cert?.match(/-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-{5}/g)?.join('\n');
   const home =
     type === 'awskms' && !text && !file ? await fileAt(`${process.env['HOME']}/.aws/credentials`) : undefined;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Dispatcher } from 'undici';
-import { privateCaFix, proxyOptions } from '../../../lib/index.js';
+import { privateCaFix, proxyConnector } from '../../../lib/index.js';
 import { QuorateError, reasonOf } from '../../../schema/index.js';
 import { field } from '../../value/json.js';
 import type { GitHubContext } from './context.js';
@@ -87,9 +87,9 @@ export class GitHubClient {
   }
 
   async #once(method: string, path: string, body: unknown): Promise<Response> {
-    // Imported only here, because only posting needs undici. Its agent honours HTTPS_PROXY.
-    const { EnvHttpProxyAgent, fetch } = await import('undici');
-    this.#agent ??= new EnvHttpProxyAgent(proxyOptions());
+    // Imported only here, because only posting needs undici.
+    const { Agent, buildConnector, fetch } = await import('undici');
+    this.#agent ??= new Agent({ connect: proxyConnector(buildConnector({})) });
     const { apiUrl, token } = this.#context;
     const answer = await fetch(`${apiUrl}${path}`, {
       method,

@@ -1,5 +1,5 @@
+import { parseRange } from '../../../schema/index.js';
 import { canonical } from '../../value/equal.js';
-import { parseRange } from '../network/address.js';
 import { globCovers } from './glob.js';
 import { type Condition, type Selector, type Statement, statementKey } from './policy.js';
 

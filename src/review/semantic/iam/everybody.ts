@@ -1,4 +1,4 @@
-import { isEverywhere, parseRange } from '../network/address.js';
+import { isEverywhere, parseRange } from '../../../schema/index.js';
 import type { Condition, Statement } from './policy.js';
 
 /**

@@ -1,5 +1,5 @@
+import { type AddressRange, isEverywhere, parseRange } from '../../../schema/index.js';
 import { canonical } from '../../value/equal.js';
-import { type AddressRange, isEverywhere, parseRange } from './address.js';
 
 /** A firewall rule in its simplest form: one direction, one protocol, one range of ports, one peer. */
 export interface Rule {

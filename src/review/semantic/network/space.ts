@@ -1,6 +1,6 @@
 import { hexSha256 } from '../../../lib/index.js';
+import { type AddressRange, parseRange } from '../../../schema/index.js';
 import { remembered } from '../../value/remembered.js';
-import { type AddressRange, parseRange } from './address.js';
 
 /** Numbers from `low` to `high`, both included. */
 export interface Span {

@@ -1,4 +1,4 @@
-import { engineRelease, shippedReleaseData, supportGap } from '../../../schema/index.js';
+import { engineRelease, isBefore, shippedReleaseData, supportGap } from '../../../schema/index.js';
 import { exists } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { counted, say } from '../../mask/safe-text.js';
@@ -104,12 +104,5 @@ function versionFindings({ cluster }: QuorumContext, masker: Masker): Draft[] {
 function isOlder(a: string, b: string): boolean {
   const [nameA, versionA = ''] = a.split(' ');
   const [nameB, versionB = ''] = b.split(' ');
-  if (nameA !== nameB) return false;
-  const [left, right] = [numbers(versionA), numbers(versionB)];
-  const at = left.findIndex((number, index) => number !== right[index]);
-  return at >= 0 && (left[at] ?? 0) < (right[at] ?? 0);
-}
-
-function numbers(version: string): number[] {
-  return (/^\d+(?:\.\d+)*/.exec(version)?.[0] ?? '').split('.').map(Number);
+  return nameA === nameB && isBefore(versionA, versionB, 3);
 }

@@ -1,4 +1,6 @@
 // Judges the changed arguments of a `vault` resource by their meaning in the table.
+
+import { parseDuration } from '../../../schema/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
@@ -86,8 +88,8 @@ function comparable(type: string, name: string, value: unknown): string {
 function effectOf(type: string, name: string, before: unknown, after: unknown): Effect | Meaning {
   const meaning = meaningOf(type, name) ?? 'unknown';
   // A periodic token lives for as long as it is renewed, and zero means no limit or an inherited one.
-  const [old, next] = [before, after].map((value) => /^([1-9]\d*)([smh]?)$/.exec(String(value)));
-  const isShorter = old && (next ? old[2] === next[2] && Number(next[1]) < Number(old[1]) : name === 'token_period');
+  const [old, next] = [before, after].map((value) => parseDuration(String(value)));
+  const isShorter = old && (next ? next < old : name === 'token_period');
   return meaning === 'lifetime' && isShorter ? 'shorter' : meaning;
 }
 

@@ -2,9 +2,9 @@
 import { execa } from 'execa';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { AddressSet } from '../../../../src/drivers/hosted/firewall/address-set.js';
 import { outcomeOf } from '../../../../src/drivers/hosted/firewall/ruleset.js';
 import { readFirewall } from '../../../../src/drivers/index.js';
+import { AddressSet } from '../../../../src/schema/index.js';
 import { HAS_RIG } from '../../../support/stock/rig.js';
 
 const [SERVER, CLIENT] = ['server', 'client'].map((side) => `quorate-firewall-${side}-${process.pid}`) as [

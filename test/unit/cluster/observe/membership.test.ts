@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { readMembership, seconds } from '../../../../src/cluster/observe/observe.js';
+import { readMembership } from '../../../../src/cluster/observe/observe.js';
 import type { EngineClient } from '../../../../src/engine/index.js';
+import { parseDuration } from '../../../../src/schema/index.js';
 
 describe('a duration of the engine', () => {
   it.each([
@@ -12,7 +13,7 @@ describe('a duration of the engine', () => {
     ['0s', 0],
     ['250µs', 0.000_25],
   ])('%s is converted to seconds', (duration, expected) => {
-    expect(seconds(duration)).toBeCloseTo(expected, 9);
+    expect(parseDuration(duration)).toBeCloseTo(expected, 9);
   });
 });
 

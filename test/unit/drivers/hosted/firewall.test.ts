@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { firewallAccess } from '../../../../src/cli/init/firewall-access.js';
-import { AddressSet } from '../../../../src/drivers/hosted/firewall/address-set.js';
 import { ClientAccess, readFirewall } from '../../../../src/drivers/index.js';
-import { isWithin, PRIVATE_NETWORKS } from '../../../../src/schema/index.js';
+import { AddressSet, isWithin, PRIVATE_NETWORKS } from '../../../../src/schema/index.js';
 
 const SERVERS = ['10.0.0.1', '10.0.0.2'];
 const ROUTES = [

@@ -81,7 +81,7 @@ test.each([
   ['{"seal": hunter2', 'not valid JSON'],
   ['seal "pkcs11" { pin = "hunter2" }', 'cannot use a seal of the type pkcs11'],
   ['seal "transit" { token = "hunter2" }', 'lacks address'],
-  ['hunter2'.repeat(200_000), 'more than 1 MB'],
+  ['hunter2'.repeat(200_000), 'more than 1 MiB'],
 ])('a configuration that cannot be used is refused without being quoted: %#', async (text, words) => {
   const said = String(await serverSettings(file('bad', text), undefined, {}).catch((error: unknown) => error));
   expect(said).toContain(words);

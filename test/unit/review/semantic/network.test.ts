@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../../src/review/semantic/network/address.js';
 import { compareRules } from '../../../../src/review/semantic/network/compare.js';
 import { makeRule, type Rule } from '../../../../src/review/semantic/network/rule.js';
 import { rulesOfList } from '../../../../src/review/semantic/network/rules-of.js';
+import { parseRange } from '../../../../src/schema/index.js';
 
 const rule = (peer: string, from: number, to = from, protocol = 'tcp'): Rule =>
   makeRule('ingress', { protocol, from, to, peer });

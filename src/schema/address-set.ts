@@ -1,17 +1,12 @@
+import { ipv4Of, parseRange } from './address-range.js';
+
 type Range = readonly [first: number, last: number];
 
 const SIZE = 2 ** 32;
 
-const numberOf = (address: string) => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-const textOf = (address: number) => [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
-
-function rangeOf(text: string): Range {
-  const [first = '', last] = text.split('-');
-  if (last !== undefined) return [numberOf(first), numberOf(last)];
-  const [address = '', length = '32'] = text.split('/');
-  const size = 2 ** (32 - Number(length));
-  const start = numberOf(address) - (numberOf(address) % size);
-  return [start, start + size - 1];
+function rangesOf(text: string): Range[] {
+  const range = parseRange(text);
+  return range?.family === 4 ? [[Number(range.low), Number(range.high)]] : [];
 }
 
 /** An immutable set of IPv4 addresses. */
@@ -22,14 +17,14 @@ export class AddressSet {
   /** @param ranges sorted, with gaps between them */
   private constructor(private readonly ranges: readonly Range[]) {}
 
-  /** @param texts addresses, networks (CIDR), and ranges such as `10.0.0.1-10.0.0.9` */
+  /** @param texts addresses, networks (CIDR), and ranges such as `10.0.0.1-10.0.0.9`. Any other text has no IPv4 address */
   static of(texts: readonly string[]): AddressSet {
-    return AddressSet.merged(texts.map(rangeOf));
+    return AddressSet.merged(texts.flatMap(rangesOf));
   }
 
   /** Whether {@link of} can read this text. */
   static canParse(text: string): boolean {
-    return /^\d+(\.\d+){3}(\/\d{1,2}|-\d+(\.\d+){3})?$/.test(text);
+    return parseRange(text)?.family === 4;
   }
 
   static union(sets: readonly AddressSet[]): AddressSet {
@@ -84,7 +79,7 @@ export class AddressSet {
       for (let start = first, size = SIZE; start <= last; start += size) {
         size = SIZE;
         while (start % size !== 0 || start + size - 1 > last) size /= 2;
-        networks.push(`${textOf(start)}/${32 - Math.log2(size)}`);
+        networks.push(`${ipv4Of(start)}/${32 - Math.log2(size)}`);
       }
       return networks;
     });

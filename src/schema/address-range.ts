@@ -1,3 +1,5 @@
+import ipaddr from 'ipaddr.js';
+
 /** A range of addresses of one family, both ends included. */
 export interface AddressRange {
   readonly family: 4 | 6;
@@ -29,40 +31,23 @@ export function isEverywhere({ family, low, high }: AddressRange): boolean {
   return high - low + 1n >= 1n << BigInt(family === 4 ? 31 : 127);
 }
 
+/** The IPv4 address with this number. */
+export function ipv4Of(value: number): string {
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32BE(value);
+  return bytes.join('.');
+}
+
+/** Leading zeros are decimal, as in Terraform. The library would read them as octal. */
 function parseV4(text: string): bigint | undefined {
-  const parts = text.split('.');
-  if (parts.length !== 4) return undefined;
-  let value = 0n;
-  for (const part of parts) {
-    if (!/^\d{1,3}$/.test(part) || Number(part) > 255) return undefined;
-    value = value * 256n + BigInt(part);
-  }
-  return value;
+  const decimal = text.replace(/\b0+(?=\d)/g, '');
+  return ipaddr.IPv4.isValidFourPartDecimal(decimal) ? numberOf(decimal) : undefined;
 }
 
 function parseV6(text: string): bigint | undefined {
-  const halves = text.split('::');
-  if (halves.length > 2) return undefined;
-  const head = groups(halves[0] ?? '');
-  const tail = halves.length === 2 ? groups(halves[1] ?? '') : [];
-  if (head === undefined || tail === undefined) return undefined;
-  const missing = 8 - head.length - tail.length;
-  if (halves.length === 2 ? missing < 1 : missing !== 0) return undefined;
-  let value = 0n;
-  for (const group of [...head, ...Array<number>(missing).fill(0), ...tail]) value = value * 65536n + BigInt(group);
-  return value;
+  return ipaddr.IPv6.isValid(text) ? numberOf(text) : undefined;
 }
 
-function groups(text: string): number[] | undefined {
-  if (text === '') return [];
-  const found: number[] = [];
-  for (const part of text.split(':')) {
-    if (part.includes('.')) {
-      const v4 = parseV4(part);
-      if (v4 === undefined) return undefined;
-      found.push(Number(v4 >> 16n), Number(v4 & 0xffffn));
-    } else if (/^[0-9a-fA-F]{1,4}$/.test(part)) found.push(Number.parseInt(part, 16));
-    else return undefined;
-  }
-  return found;
+function numberOf(address: string): bigint {
+  return BigInt(`0x${Buffer.from(ipaddr.parse(address).toByteArray()).toString('hex')}`);
 }
