@@ -1,4 +1,4 @@
-# Publishes the version of a tag. CONTRIBUTING.md has the steps that only a person can do.
+# Tests the version of a tag, and stages it for publication. CONTRIBUTING.md has the steps that only a person can do.
 name: Release
 
 on:
@@ -9,6 +9,9 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -30,7 +33,7 @@ jobs:
 
   # Apart from the build, so that no dependency runs with the right to publish.
   publish:
-    needs: build
+    needs: [tests, build]
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -38,8 +41,9 @@ jobs:
     steps:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
-          node-version: 24 # trusted publishing needs npm 11.5.1
+          node-version: 24
+      - run: npm install --global npm@11.21.3 # staged publishing needs 11.15
       - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
         with:
           name: package
-      - run: npm publish ./quorate-*.tgz --provenance --access public
+      - run: npm stage publish ./quorate-*.tgz --provenance --access public

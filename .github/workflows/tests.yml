@@ -2,6 +2,9 @@ name: Tests
 
 on:
   push:
+    branches: ["**"]
+  # For the tag of a release, which needs every job.
+  workflow_call:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
@@ -50,7 +53,7 @@ jobs:
       - run: npm run audit
 
   shards:
-    if: github.event_name != 'push'
+    if: github.event_name != 'push' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     outputs:
       names: ${{ steps.list.outputs.names }}

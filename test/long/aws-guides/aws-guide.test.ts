@@ -55,7 +55,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)(
 
     test('a project with the keys of three people', async () => {
       const archive = await pack(path.dirname(project));
-      const commands = STEPS[0]?.replace('./quorate-0.3.0.tgz', archive) ?? '';
+      const commands = STEPS[0]?.replace(/\.\/quorate-[\d.]+\.tgz/, archive) ?? '';
       // Operators of the emulated AWS do not reach the registry.
       const made = await lab.run('bash', ['-ec', commands], { cwd: path.dirname(project) });
       expect(made.exitCode, made.text).toBe(0);
