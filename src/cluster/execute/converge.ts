@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
-import { EngineUnreachable } from '../../engine/index.js';
 import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
 import { headOf, isMutating, type OperationState, type PlannedStep, problemError } from '../model/index.js';
 import { leaderOf, type Observation, observe } from '../observe/observe.js';
@@ -21,7 +20,7 @@ import { isRollout } from '../plan/rollout.js';
 import { SettingsCheck } from '../settings/check.js';
 import { membersOf } from '../spec/cluster-spec.js';
 import { capabilitiesNow, desiredOf } from '../spec/desired.js';
-import { type Convergence, isLeaderless } from '../steps/context.js';
+import { type Convergence, isInterruptedWrite, isLeaderless } from '../steps/context.js';
 import { runStep } from '../steps/run-step.js';
 import { SecretsCheck } from '../steps/unsaved-secrets.js';
 import { GateFinding } from '../steps/verify-write.js';
@@ -48,8 +47,8 @@ const LEADERLESS_MS = 20_000;
 
 /** Steps that only write settings. They can be repeated even if the engine still carries out the unanswered request. */
 const SETTINGS_STEPS: readonly Step['type'][] = ['secure', 'keep-settings', 'hold', 'release', 'settle'];
-/** How many of them may time out in one convergence. */
-const TOLERATED_TIMEOUTS = 3;
+/** How many of them may time out, or meet an election, in one convergence. */
+const TOLERATED_INTERRUPTIONS = 3;
 
 /** After these steps the engine's settings are compared again: a snapshot, for example, brings older ones back. */
 const REWRITES: readonly Step['type'][] = ['keep-settings', 'restore'];
@@ -95,7 +94,7 @@ async function untilConverged(convergence: Running): Promise<Observation> {
   const desired = desiredOf(spec);
   let opState = beginOperation(await memory.read());
   let leaderlessSince: number | null = null;
-  let timeouts = 0;
+  let interruptions = 0;
   let engine: string | undefined;
   for (;;) {
     signal.throwIfAborted();
@@ -139,8 +138,8 @@ async function untilConverged(convergence: Running): Promise<Observation> {
       if (isLeaderless(error)) {
         leaderlessSince ??= now;
         if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
-      } else if (isSettingsTimeout(error, head) && timeouts < TOLERATED_TIMEOUTS) {
-        timeouts += 1;
+      } else if (isInterruptedSetting(error, head) && interruptions < TOLERATED_INTERRUPTIONS) {
+        interruptions += 1;
         convergence.progress(`${reasonOf(error)}; trying again`);
       } else {
         await repairBeforeFailing(convergence, head, planContextOf(desired, observation.observed, capabilities, now));
@@ -153,9 +152,8 @@ async function untilConverged(convergence: Running): Promise<Observation> {
   }
 }
 
-function isSettingsTimeout(error: unknown, head: readonly PlannedStep[]): boolean {
-  const isTimeout = error instanceof EngineUnreachable && error.kind === 'timeout';
-  return isTimeout && head.some(({ step }) => SETTINGS_STEPS.includes(step.type));
+function isInterruptedSetting(error: unknown, head: readonly PlannedStep[]): boolean {
+  return isInterruptedWrite(error) && head.some(({ step }) => SETTINGS_STEPS.includes(step.type));
 }
 
 /** A setting that cannot be corrected fails the deploy, but only after lost voters are replaced. */

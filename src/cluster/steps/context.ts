@@ -114,3 +114,10 @@ export function isLeaderless(error: unknown): boolean {
   if (error instanceof EngineError) return error.says('active cluster node not found');
   return hasCode(error, 'QRT-NO-LEADER', 'QRT-LEADER-UNKNOWN');
 }
+
+/** Whether a timeout or an election has left the outcome of a write open. Only an idempotent one may be repeated. */
+export function isInterruptedWrite(error: unknown): boolean {
+  if (error instanceof EngineUnreachable) return error.kind === 'timeout';
+  const byElection = ['leadership lost', 'node is not the leader', 'context canceled'];
+  return error instanceof EngineError && (error.status === 307 || byElection.some((text) => error.says(text)));
+}

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { activeEngine, addressOf, isLeaderless } from '../../../../src/cluster/steps/context.js';
+import { activeEngine, addressOf, isInterruptedWrite, isLeaderless } from '../../../../src/cluster/steps/context.js';
 import { EngineError, EngineUnreachable } from '../../../../src/engine/index.js';
 import { THREE } from '../../../support/cluster/spec/example.js';
 import { context, engine } from './support/context.js';
@@ -35,6 +35,8 @@ it('an engine that knows of no leader is no reason to end', () => {
   const failed = (status: number, text: string) => new EngineError('POST', 'auth/quorate/login', status, [text]);
   expect(isLeaderless(failed(500, 'local node not active but active cluster node not found'))).toBe(true);
   expect(isLeaderless(failed(500, 'internal error'))).toBe(false);
+  const writes = [failed(500, 'leadership lost while committing log'), failed(307, ''), failed(400, 'invalid policy')];
+  expect(writes.map(isInterruptedWrite)).toEqual([true, true, false]);
   expect(isLeaderless(new Error('active cluster node not found'))).toBe(false);
 });
 
