@@ -32,9 +32,14 @@ export function proxyOptions(env: NodeJS.ProcessEnv = process.env) {
  * Makes undici connect through the same tunnel, and with the same exceptions, as Quorate's other clients.
  *
  * @param direct undici's own connector, which also starts TLS in a tunnel
+ * @param closed ends the wait for a proxy, which would keep the process alive
  * @throws Error for an invalid proxy
  */
-export function proxyConnector(direct: buildConnector.connector, env?: NodeJS.ProcessEnv): buildConnector.connector {
+export function proxyConnector(
+  direct: buildConnector.connector,
+  env?: NodeJS.ProcessEnv,
+  closed?: AbortSignal,
+): buildConnector.connector {
   const { httpProxy, httpsProxy, noProxy } = proxyOptions(env);
   return (options, done) => {
     const hasTls = options.protocol === 'https:';
@@ -42,9 +47,14 @@ export function proxyConnector(direct: buildConnector.connector, env?: NodeJS.Pr
     const proxy = (hasTls && httpsProxy) || httpProxy;
     if (!proxy || bypassesProxy(options.hostname, noProxy, port)) return direct(options, done);
     const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(), PROXY_ANSWER_MS);
+    const giveUp = () => silence.abort();
+    const timer = setTimeout(giveUp, PROXY_ANSWER_MS);
+    closed?.addEventListener('abort', giveUp);
     throughProxy(new URL(proxy), options.hostname, port, silence.signal)
-      .finally(() => clearTimeout(timer))
+      .finally(() => {
+        clearTimeout(timer);
+        closed?.removeEventListener('abort', giveUp);
+      })
       .then(
         (socket) =>
           hasTls ? direct({ ...options, httpSocket: socket as Socket }, done) : done(null, socket as Socket),

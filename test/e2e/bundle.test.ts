@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 7: d1d79cfb5a8fab284e027be423ee26d0e0874f3f02bffbb0e59e917809684178"`,
+    `"revision 8: 121d9a3a40e82593a91b8ac5998b10deb9009db0be677efd512f29ffc1c9dc4f"`,
   );
 });
 

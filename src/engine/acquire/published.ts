@@ -108,9 +108,9 @@ function mirrored(
   return onMirror(mirror, `${name}/${file}`);
 }
 
-/** Whether a site has answered with one of the status codes that GitHub uses for its rate limit. */
+/** Whether a site has refused a request because of its rate limit. */
 export function isRateLimited(error: unknown): boolean {
-  return / answered (403|429)$/.test(reasonOf(error));
+  return / answered (403 \(rate limit\)|429)$/.test(reasonOf(error));
 }
 
 /** A token goes only to the API that has issued it: in a job, that may be a GitHub Enterprise Server. */

@@ -41,14 +41,24 @@ test('without the vendor the stacks start on the tested release, and the reason 
   expect(read('stacks/lab.ts')).toContain(`Engine.openbao('${NEWEST_TESTED.openbao}')`);
 });
 
-test('at the rate limit the stacks start on the newest safe release that is known', async () => {
-  const server = createServer((_, response) => response.writeHead(403).end());
+async function initWhenRefused(headers: Record<string, number>) {
+  const server = createServer((_, response) => response.writeHead(403, headers).end());
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   onTestFinished(() => void server.close());
   write('package.json', '{}');
   const { port } = server.address() as AddressInfo;
   const env = { QUORATE_ENGINE_MIRROR: `http://127.0.0.1:${port}`, XDG_CACHE_HOME: dir };
-  const { stderr } = await call(initCommand, dir, ['--yes', '--no-install'], env);
+  return await call(initCommand, dir, ['--yes', '--no-install'], env);
+}
+
+test('a site that is blocked is not taken for one at its rate limit', async () => {
+  const { stderr } = await initWhenRefused({});
+  expect(stderr).toContain('answered 403');
+  expect(stderr).not.toContain('the newest safe patch release as of');
+});
+
+test('at the rate limit the stacks start on the newest safe release that is known', async () => {
+  const { stderr } = await initWhenRefused({ 'x-ratelimit-remaining': 0 });
   expect(stderr).toMatch(/the newest safe patch release as of .* answered 403/);
   const [, version = ''] = /Engine\.openbao\('(.+?)'/.exec(read('stacks/lab.ts')) ?? [];
   expect(supportGap({ name: 'openbao', version }, shippedReleaseData())).toBeNull();

@@ -18,17 +18,18 @@ export async function openHttp(env: NodeJS.ProcessEnv): Promise<Http> {
   const timeouts = { headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS };
   const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTIONS });
   return new Http(
-    () => new Agent({ connect: proxyConnector(buildConnector({ timeout: 10_000 }), env), ...timeouts }),
+    (closed) => new Agent({ connect: proxyConnector(buildConnector({ timeout: 10_000 }), env, closed), ...timeouts }),
     redirect,
   );
 }
 
 export class Http {
+  readonly #closed = new AbortController();
   #agent: Dispatcher | undefined;
 
   /** @param newAgent called by the first request, so that an invalid proxy fails like an unreachable one */
   constructor(
-    private readonly newAgent: () => Dispatcher,
+    private readonly newAgent: (closed: AbortSignal) => Dispatcher,
     private readonly redirect: Dispatcher.DispatcherComposeInterceptor,
   ) {}
 
@@ -44,7 +45,10 @@ export class Http {
     });
     if (response.statusCode === 200) return response;
     await response.body.dump();
-    const answer = `${url} answered ${response.statusCode}`;
+    const { statusCode, headers } = response;
+    // GitHub also answers 403 at its limits, but so does a firewall that blocks the site.
+    const isLimit = statusCode === 403 && (headers['x-ratelimit-remaining'] === '0' || 'retry-after' in headers);
+    const answer = `${url} answered ${statusCode}${isLimit ? ' (rate limit)' : ''}`;
     if (response.statusCode === 404) {
       throw new SourceUnavailable(
         'QRT-ENGINE-NOT-FOUND',
@@ -78,6 +82,7 @@ export class Http {
   }
 
   async close(): Promise<void> {
+    this.#closed.abort();
     await this.#agent?.destroy();
   }
 
@@ -87,7 +92,7 @@ export class Http {
     token?: string,
   ): Promise<Dispatcher.ResponseData> {
     const headers = { ...HEADERS, ...(token && { authorization: `Bearer ${token}` }) };
-    this.#agent ??= this.newAgent();
+    this.#agent ??= this.newAgent(this.#closed.signal);
     return await this.#agent
       .compose(this.redirect)
       .request({ origin, path: pathname + search, method: 'GET', headers, ...(signal ? { signal } : {}) });

@@ -71,6 +71,27 @@ test.each(['127.0.0.1', 'localhost', 'me:pass@127.0.0.1', ' http://127.0.0.1'])(
   },
 );
 
+test("a download verifies the site's certificate through the proxy, and bypasses it for a network in NO_PROXY", async () => {
+  const site = await untrustedSite();
+  const proxy = await proxyTo(Number(new URL(site).port));
+  for (const NO_PROXY of ['10.0.0.0/8', '127.0.0.0/8']) {
+    const env = { HTTPS_PROXY: `127.0.0.1:${proxy.port}`, NO_PROXY };
+    await expect(download(site, env)).rejects.toMatchObject({ fix: expect.stringContaining('NODE_EXTRA_CA_CERTS') });
+    expect(proxy.tunnels).toBe(1);
+  }
+});
+
+test('closing the client ends its connection to a proxy that does not answer', async () => {
+  const proxy = createServer();
+  const http = await openHttp({ HTTPS_PROXY: `127.0.0.1:${await listening(proxy)}` });
+  const failing = expect(http.bytes(await untrustedSite(), undefined)).rejects.toThrow();
+  const [, socket] = await once(proxy, 'connect');
+  socket.resume();
+  await Promise.all([http.close(), failing]);
+  await expect.poll(() => socket.readableEnded, { timeout: 15_000 }).toBe(true);
+  socket.destroy();
+});
+
 test('an invalid proxy is named without its password, and the next source is tried', async () => {
   const cache = await temporaryDir();
   const HTTPS_PROXY = 'me:hunter2@127.0.0.1:port';

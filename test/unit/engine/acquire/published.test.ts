@@ -8,7 +8,9 @@ async function site(files: Readonly<Record<string, unknown>>, token?: string) {
   const server = createServer(({ url = '', headers }, response) => {
     const isAllowed = headers['user-agent'] && headers.authorization === (token && `Bearer ${token}`);
     const status = isAllowed ? (url in files ? 200 : 404) : 403;
-    response.writeHead(status).end(typeof files[url] === 'string' ? files[url] : JSON.stringify(files[url]));
+    response
+      .writeHead(status, { 'x-ratelimit-remaining': isAllowed ? 1 : 0 })
+      .end(typeof files[url] === 'string' ? files[url] : JSON.stringify(files[url]));
   });
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   onTestFinished(() => void server.close());
