@@ -87,7 +87,8 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
   await mkdir(cacheDirectory(), { recursive: true });
   const scratch = privateDir('restore', cacheDirectory());
   try {
-    const { listed, manifest, archive } = await download(run, backups, new SnapshotDir(scratch.path));
+    const downloads = new SnapshotDir(scratch.path);
+    const { listed, manifest, archive } = await download(run, backups, downloads);
     const chosen = await chooseShares(kits, extract, manifest, archive);
     const checking = checkTarget(run, manifest, archive);
     const notes = options.plan
@@ -100,7 +101,7 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
     }
     io.note(renderPlan(plan));
     if (!options.yes) await confirm(io, target.stack, 'the restore');
-    const progress = await rebuild.begin(manifest, archive, await backups.preserve(manifest, archive));
+    const progress = await rebuild.begin(manifest, archive, await backups.preserve(manifest, downloads));
     return { ...chosen, extract, progress };
   } finally {
     scratch.remove();

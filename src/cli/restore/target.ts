@@ -50,7 +50,7 @@ export async function readTarget(io: CommandIO, stack: string, credentialsFile: 
 
 /** @param snapshot as the user gave it. @throws QuorateError `QRT-KIT` */
 export async function backupsOf(
-  { cwd }: CommandIO,
+  { cwd, note }: CommandIO,
   target: Target,
   kit: KitDescription,
   snapshot: string,
@@ -64,7 +64,7 @@ export async function backupsOf(
   if (kit.backups === null || kit.backups.credentials_id?.startsWith(BACKUP_KEY_PREFIX))
     throw kitError('the stack has no backupServer, and the kits name no other storage', 'Add --snapshot FILE.snap.');
   if (kit.backups.credentials_id !== undefined && credentials === undefined) throw noCredentials();
-  return inStorage(kit.backups, kit.cluster_id, credentials);
+  return inStorage(kit.backups, kit.cluster_id, credentials, note);
 }
 
 /** @param clusterName as the kits have it. @throws QuorateError unless this stack can continue with the snapshot */

@@ -4,8 +4,14 @@ import { Readable } from 'node:stream';
 import { HostShell } from '../../drivers/index.js';
 import { STORAGE_TOKENS } from '../../environment/index.js';
 import { quotedWord, sha256Of, tryParseJson } from '../../lib/index.js';
-import { type Host, type SnapshotManifest, type SnapshotStorage, snapshotManifest } from '../../schema/index.js';
-import { allCopies, newestFirst, ObjectCopies } from '../../snapshots/index.js';
+import {
+  type Host,
+  reasonOf,
+  type SnapshotManifest,
+  type SnapshotStorage,
+  snapshotManifest,
+} from '../../schema/index.js';
+import { allCopies, newestFirst, ObjectCopies, type SnapshotDir } from '../../snapshots/index.js';
 import { manifestOf } from '../adopt/snapshot-file.js';
 import { copiesDirectory } from '../set-up/backup-server.js';
 import { type KitDescription, kitError } from './format.js';
@@ -16,11 +22,11 @@ export interface Backups {
   list(): Promise<readonly SnapshotManifest[]>;
   archive(manifest: SnapshotManifest): Promise<Readable>;
   /**
-   * Keeps what a restore begins with out of reach of the restored cluster's retention, and returns where. Can be repeated.
+   * Keeps all backups out of reach of the restored cluster's retention, and returns where. Can be repeated.
    *
-   * @param file the downloaded archive
+   * @param scratch has the snapshot to restore, and room for one more
    */
-  preserve(manifest: SnapshotManifest, file: string): Promise<string>;
+  preserve(manifest: SnapshotManifest, scratch: SnapshotDir): Promise<string>;
   close?(): Promise<void>;
 }
 
@@ -61,17 +67,38 @@ mv ${to}.new ${to}; sync -f ${to}`;
 }
 
 /** The destination of `copyTo`. @param given its credentials, if the stack names any */
-export function inStorage(storage: SnapshotStorage, cluster: string, given: string | undefined): Backups {
+export function inStorage(
+  storage: SnapshotStorage,
+  cluster: string,
+  given: string | undefined,
+  progress: (line: string) => void,
+): Backups {
   const credentials = storage.service ? STORAGE_TOKENS[storage.service] : async () => given ?? '';
   const copies = new ObjectCopies(storage, cluster, { credentials });
   return {
     location: copies.location,
     list: () => allCopies(copies),
     archive: (manifest) => copies.archive(manifest),
-    preserve: async (manifest, file) => {
+    preserve: async (restored, scratch) => {
       const kept = new ObjectCopies(storage, `${cluster}-${PRESERVED}`, { credentials });
-      await kept.put(manifest, file).finally(() => kept.close());
-      return kept.location;
+      try {
+        await kept.put(restored, scratch.archiveOf(restored.id));
+        const done = new Set((await kept.list()).map(({ id }) => id));
+        const others = (await allCopies(copies)).filter(({ id }) => !done.has(id));
+        for (const [index, other] of others.entries()) {
+          progress(`preserving ${other.id} (${index + 1} of ${others.length})`);
+          await copies
+            .archive(other)
+            .then((archive) => scratch.adopt(other, archive))
+            .then(() => kept.put(other, scratch.archiveOf(other.id)))
+            // A damaged backup may be the very reason for restoring another.
+            .catch((error: unknown) => progress(`Warning: ${other.id} is not preserved: ${reasonOf(error)}`));
+          await scratch.remove(other.id);
+        }
+        return kept.location;
+      } finally {
+        await kept.close();
+      }
     },
     close: () => copies.close(),
   };

@@ -251,7 +251,7 @@ async function setUpProduction(): Promise<void> {
   const manifest = partial({ id: 'id', kind: 'manual', size: 1 });
   const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
   await settle(
-    ...[backups.list(), backups.preserve(manifest, PATH), (await backups.archive(manifest)).toArray()],
+    ...[backups.list(), backups.preserve(manifest, partial({})), (await backups.archive(manifest)).toArray()],
     assertLost({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'], lost: [] }),
     checkOutsideHosts(partial({ configuration, project })),
   );

@@ -21,14 +21,14 @@ export class KitHolders {
   }
 
   /** Writes a stack of one local node, for which two of these holders are needed. */
-  writeProject({ dir, environment: name }: Lab, engine: string, seal: string): void {
+  writeProject({ dir, environment: name }: Lab, engine: string, seal: string, further = ''): void {
     const main = `import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Custody, Engine, HaCluster, Platform, Seal, shareHolders } from 'quorate';
+import { Custody, Engine, HaCluster, Platform, Seal, Snapshots, shareHolders } from 'quorate';
 const app = new App();
 const stack = new TerraformStack(app, '${name}');
 new LocalBackend(stack, { path: '../../../.quorate/${name}/terraform.tfstate' });
 const custody = Custody.pgp({ recipients: shareHolders('holders'), threshold: 2 });
-new HaCluster(stack, 'vault', { engine: ${engine}, seal: ${seal}, platform: Platform.local(), nodes: 1, custody, deletionProtection: false });
+new HaCluster(stack, 'vault', { engine: ${engine}, seal: ${seal}, platform: Platform.local(), nodes: 1, custody, deletionProtection: false, ${further} });
 app.synth();`;
     cpSync(join(this.dir, 'public'), join(dir, 'holders'), { recursive: true });
     writeFileSync(join(dir, 'cdktf.json'), '{ "app": "node --import tsx main.ts" }');
