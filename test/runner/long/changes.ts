@@ -28,13 +28,14 @@ export const USED_BY: readonly (readonly [paths: RegExp, shards: string])[] = [
 ];
 
 /** Those of the changed files that can affect the suite. Paths are relative to the project. */
-export function affecting({ shard, file }: Suite, changed: readonly string[]): string[] {
+export function affecting({ shard, file, env }: Suite, changed: readonly string[]): string[] {
   const own = withHelpers(file);
   const imported = new Set([...own, ...own.flatMap(importsOf)]);
   // Helpers also read files, and start programs, that they do not import.
   const directories = own.map((helper) => `${dirname(helper)}/`).filter((dir) => /^test\/support\/./.test(dir));
   return changed.filter((path) => {
     if (imported.has(path)) return true;
+    if (path === 'test/runner/long/settings.ts') return Object.keys(env).length > 0;
     if (path.startsWith('test/')) return directories.some((dir) => path.startsWith(dir));
     const shards = USED_BY.find(([paths]) => paths.test(path))?.[1];
     return shards === undefined || shards.split(' ').some((name) => `${shard}-`.startsWith(`${name}-`));

@@ -69,6 +69,11 @@ describe('changes', () => {
     expect(NAMES.filter((name) => affecting(suite(name), [path]).length > 0)).toEqual(affected);
   });
 
+  test('a changed setting affects only the suites that have settings', () => {
+    const isAffected = (name: string) => affecting(suite(name), ['test/runner/long/settings.ts']).length > 0;
+    expect(['crashes/smoke', 'kits/bucket'].map(isAffected)).toEqual([true, false]);
+  });
+
   test('the table names only shards that exist', () => {
     const names = USED_BY.flatMap(([, shards]) => shards.split(' ')).filter(Boolean);
     expect(SUITES.map(({ shard }) => shard)).toEqual(expect.arrayContaining(names));
