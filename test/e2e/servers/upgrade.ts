@@ -101,14 +101,13 @@ export function upgrade(scenario: Scenario): void {
     expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
   });
 
-  test('it failed no request of clients that never retry, as its report says', () => {
+  test('it failed no request of clients that never retry, as its report says', ({ skip }) => {
     process.stdout.write(`upgrade: ${describeOutcome(clients)}, ${elections} Raft terms\n`);
     expect(clients.requests).toBeGreaterThan(200);
     expect(clients.result).toMatch(/: \d+ of \d+ requests failed, slowest [\d.]+ s, 3 machines replaced/);
-    // Starved engines elect by themselves, and nothing can hold clients for that.
-    if (elections > 1) return;
+    skip(elections > 1 && clients.failures.length > 0, 'nothing holds clients in the elections of starved engines');
     expect(clients.failures).toEqual([]);
-    expect(clients.result).toMatch(/: 0 of \d+ requests failed/);
+    if (elections === 1) expect(clients.result).toMatch(/: 0 of \d+ requests failed/);
   });
 
   test('it changed the leader once, and restarted no engine that served', async () => {
