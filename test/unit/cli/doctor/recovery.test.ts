@@ -143,3 +143,14 @@ test("a lab's custody is a risk on servers, and a lab has none", async () => {
   await environment.moveSite(null);
   expect(await readRecovery(environment, spec)).toEqual({ scenarios: [], risks: [] });
 });
+
+test('an adopted cluster, whose shares only the holders have, is reported as having no kits until a rekey', async () => {
+  const custody = { type: 'pgp' as const, shares: 3, threshold: 2, recipients: [] };
+  const { environment, sealed, risks } = await project(TEAM, { custody });
+  const adopted = { ...(await sealed.read()), recipients: [], messages: [] };
+  await environment.store.put('custody/sealed/vault/entry', Buffer.from(JSON.stringify(adopted)));
+  expect(await risks()).toContain('no-kit');
+  await sealed.apply({ event: 'rekey', set: sharesFor(TEAM, 'second') });
+  await sealed.apply({ event: 'rekey-proven' });
+  expect(await risks()).not.toContain('no-kit');
+});
