@@ -87,12 +87,14 @@ export function inStorage(
         const others = (await allCopies(copies)).filter(({ id }) => !done.has(id));
         for (const [index, other] of others.entries()) {
           progress(`preserving ${other.id} (${index + 1} of ${others.length})`);
-          await copies
-            .archive(other)
-            .then((archive) => scratch.adopt(other, archive))
-            .then(() => kept.put(other, scratch.archiveOf(other.id)))
+          try {
+            await scratch.adopt(other, await copies.archive(other));
+          } catch (error) {
             // A damaged backup may be the very reason for restoring another.
-            .catch((error: unknown) => progress(`Warning: ${other.id} is not preserved: ${reasonOf(error)}`));
+            progress(`Warning: ${other.id} is not preserved: ${reasonOf(error)}`);
+            continue;
+          }
+          await kept.put(other, scratch.archiveOf(other.id));
           await scratch.remove(other.id);
         }
         return kept.location;

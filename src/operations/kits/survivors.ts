@@ -10,6 +10,7 @@ import { HostShell } from '../../drivers/index.js';
 import { locationsOf, openEnvironment, readinessOf } from '../../environment/index.js';
 import { quotedWord } from '../../lib/index.js';
 import { deployCommand, type Host, hasCode, ipOf, PORTS, QuorateError, reasonOf } from '../../schema/index.js';
+import { isOnServer } from '../../state/index.js';
 import { findNodes } from '../adopt/lost-store/nodes.js';
 import { isOnHost, layoutOf } from '../set-up/service-layout.js';
 
@@ -50,14 +51,15 @@ export async function membersIn(archive: string): Promise<readonly string[]> {
  * @throws QuorateError `QRT-STILL-EXISTS`, or that of a login to one of the stack's servers
  */
 export async function assertLost(search: Search): Promise<readonly string[]> {
-  const { name, members } = search;
+  const { name, members, lost } = search;
   const store = await assertStoreLost(search);
   await assertNoOldNode(
     search,
     [],
     `Nothing was changed. If the cluster has a leader, rebuild its store without downtime: \`npx quorate adopt ${name} --in-place\`. Otherwise switch these servers off, and keep their disks until the restore has succeeded.`,
   );
-  return [`old store: ${store}`, `old nodes: no answer from ${members.join(', ')}`];
+  const asked = members.filter((address) => !lost.includes(address));
+  return [`old store: ${store}`, `old nodes: no answer from ${asked.join(', ')}`];
 }
 
 /**
@@ -83,7 +85,12 @@ async function assertStoreLost({ project, name, operations, lost }: Search): Pro
     const script = `[ ! -e ${dir}/cluster/spec ] || echo found`;
     const said = await HostShell.on(operations, { project }, (shell) => shell.run('look for the store', script));
     if (said !== '') throw exists(`${operations.address}:${dir}`);
-    if (isOnHost(locationsOf(project).stores[name], { environment: name, host: operations }))
+    const recorded = locationsOf(project).stores[name];
+    if (
+      isOnServer(recorded) &&
+      recorded.directory === dir &&
+      isOnHost(recorded, { environment: name, host: operations })
+    )
       return `${operations.address}:${dir} is empty`;
   }
   let location: string;
