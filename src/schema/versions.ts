@@ -1,12 +1,12 @@
-// Release numbers. A suffix such as `+ent` or `-beta` is ignored, and a missing number is 0.
+// Release numbers. A suffix such as `+ent` or `-beta` is ignored.
 import coerce from 'semver/functions/coerce.js';
 
 /** Loose, because a typed version may have leading zeros. */
 const read = (version: string) => coerce(version, { loose: true });
 
-/** @throws Error if the text has no number */
+/** @throws Error unless the text begins with three numbers */
 export function parseVersion(version: string): readonly [major: number, minor: number, patch: number] {
-  const found = read(version);
+  const found = /^v?\d+\.\d+\.\d/.test(version) ? read(version) : null;
   if (found === null) throw new Error(`"${version}" is not a version; expected three numbers such as 1.21.1`);
   return [found.major, found.minor, found.patch];
 }

@@ -63,6 +63,7 @@ describe('versions', () => {
   });
 
   test('that cannot be read are named in the error', () => {
+    expect(() => parseVersion('1.21')).toThrow('expected three numbers');
     expect(() => parseVersion('latest')).toThrow('"latest" is not a version');
   });
 });
