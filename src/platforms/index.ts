@@ -11,4 +11,3 @@ export {
 export type { Faults, Hosting, ListedMachine, Machine, PlatformClient, ServerFindings, Stray } from './client.js';
 export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
-export { DELETED_SERVERS } from './variables.js';

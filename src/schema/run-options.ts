@@ -17,6 +17,8 @@ export interface RunOptions {
   readonly allowOlder?: string | undefined;
   /** `restore --kit`: the nodes of this environment stay empty. */
   readonly restoring?: string | undefined;
+  /** Ids of the machines, with commas, whose servers the refresh did not find. The plan assumes that they were deleted. */
+  readonly deletedServers?: string | undefined;
 }
 
 export const RUN_VARIABLES: Readonly<Record<keyof RunOptions, string>> = {
@@ -27,6 +29,7 @@ export const RUN_VARIABLES: Readonly<Record<keyof RunOptions, string>> = {
   rebuildState: 'QUORATE_REBUILD_STATE',
   allowOlder: 'QUORATE_ALLOW_OLDER',
   restoring: 'QUORATE_RESTORING',
+  deletedServers: 'QUORATE_DELETED_SERVERS',
 };
 
 /** The variables that give these options to another process. */
@@ -49,6 +52,7 @@ export function runOptions(env: NodeJS.ProcessEnv) {
     rebuildState: read('rebuildState'),
     allowOlder: read('allowOlder'),
     restoring: read('restoring'),
+    deletedServers: read('deletedServers'),
   } satisfies Required<RunOptions>;
 }
 

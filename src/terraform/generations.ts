@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { environmentOf } from '../environment/index.js';
 import type { CommandIO } from '../lib/index.js';
-import { DELETED_SERVERS, stockMachines } from '../platforms/index.js';
+import { stockMachines } from '../platforms/index.js';
+import type { RunOptions } from '../schema/index.js';
 
 const change = z.object({
   address: z.string(),
@@ -48,8 +49,8 @@ export class DeletedServers {
 
   constructor(private readonly io: Pick<CommandIO, 'cwd' | 'note'>) {}
 
-  /** Variables with which the provider plans their replacement; null when the refresh has found no new ones. */
-  async assume(json: unknown): Promise<Readonly<Record<string, string>> | null> {
+  /** Options with which the provider plans their replacement; null when the refresh has found no new ones. */
+  async assume(json: unknown): Promise<RunOptions | null> {
     const deleted = deletedServersIn(json);
     if (deleted.length === 0) return null;
     const { isNewlyDeleted, open } = await this.#load();
@@ -64,7 +65,7 @@ export class DeletedServers {
         'Warning: most servers were not found. Wrong credentials or a wrong project look the same: check those before you apply this plan.',
       );
     }
-    return { [DELETED_SERVERS]: this.#assumed.map(({ id }) => id).join() };
+    return { deletedServers: this.#assumed.map(({ id }) => id).join() };
   }
 
   async record(): Promise<void> {

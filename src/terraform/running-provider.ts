@@ -30,10 +30,16 @@ interface Running {
 export class RunningProvider {
   #running: Running | undefined;
   /** Terraform gets them too, in case it starts a provider itself. */
-  readonly #options: Readonly<Record<string, string>>;
+  #options: Readonly<Record<string, string>>;
 
   constructor(options?: RunOptions) {
     this.#options = runVariables(options);
+  }
+
+  /** Ends the provider, so that its next start has these options too. */
+  async addOptions(options: RunOptions): Promise<void> {
+    this.#options = { ...this.#options, ...runVariables(options) };
+    await this.end();
   }
 
   /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */

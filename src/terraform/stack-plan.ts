@@ -65,8 +65,8 @@ export interface PlanOptions extends VariableOptions {
   readonly isWhole?: (object: StoredObject) => Promise<boolean>;
   /** Called between synthesis and planning. */
   readonly beforePlan?: (stack: SynthesisedStack) => Promise<void>;
-  /** Reads what the refresh has found. If it returns variables, the plan is made again with them. */
-  readonly learn?: (json: unknown) => Promise<Readonly<Record<string, string>> | null>;
+  /** Reads what the refresh has found. If it returns options, the plan is made again with them. */
+  readonly learn?: (json: unknown) => Promise<RunOptions | null>;
 }
 
 /**
@@ -140,15 +140,13 @@ async function planProject(name: string, options: PlanOptions, provider: Running
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
   await options.beforePlan?.(stack);
   const plan = await planDir(stack, options, provider);
-  const variables = await options.learn?.(plan.json).catch((error: unknown) => {
+  const learned = await options.learn?.(plan.json).catch((error: unknown) => {
     plan.dispose();
     throw error;
   });
-  if (!variables) return plan;
+  if (!learned) return plan;
   plan.dispose();
-  // Every Terraform and provider that this command starts from now on inherits them.
-  Object.assign(process.env, variables);
-  await provider.end();
+  await provider.addOptions(learned);
   return await planDir(stack, options, provider);
 }
 

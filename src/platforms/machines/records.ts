@@ -1,7 +1,6 @@
 import * as z from 'zod';
-import { imageDigest, machineId } from '../../schema/index.js';
+import { imageDigest, machineId, runOptions } from '../../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
-import { DELETED_SERVERS } from '../variables.js';
 
 const DIR = 'machines/';
 
@@ -49,7 +48,7 @@ export class Generations {
   async get(id: string): Promise<Generation | undefined> {
     const value = await this.store.get(`${DIR}${id}`);
     const known = value && decodeJson(record, value.body, `${DIR}${id}`);
-    const isAssumedDeleted = process.env[DELETED_SERVERS]?.split(',').includes(id);
+    const isAssumedDeleted = runOptions(process.env).deletedServers?.split(',').includes(id);
     return known && isAssumedDeleted ? { ...known, deleted: true } : known;
   }
 
