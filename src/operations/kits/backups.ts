@@ -90,8 +90,8 @@ export function inStorage(
           try {
             await scratch.adopt(other, await copies.archive(other));
           } catch (error) {
-            // A damaged backup may be the very reason for restoring another.
-            progress(`Warning: ${other.id} is not preserved: ${reasonOf(error)}`);
+            // Neither a damaged backup nor one in an archive tier may prevent the restore of another.
+            progress(`Warning: ${other.id} is not preserved, so retention may delete it: ${reasonOf(error)}`);
             continue;
           }
           await kept.put(other, scratch.archiveOf(other.id));

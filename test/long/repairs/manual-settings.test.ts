@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, leaderAndFollower } from '../../support/labs/lab-access.js';
@@ -49,8 +51,23 @@ describe.each(oneEngine('vault'))('with settings of %s that were changed manuall
     expect(await leader.policies.get('app')).toBe(LOCKED);
   });
 
+  test('an older Quorate corrects the policy only with --allow-older', async () => {
+    const file = join(lab.store, 'cluster/spec');
+    const spec = JSON.parse(readFileSync(file, 'utf8'));
+    writeFileSync(file, JSON.stringify({ ...spec, deployed_by: { ...spec.deployed_by, version: '100.0.0' } }));
+    const leader = await admin();
+    expect((await lab.tryDeploy()).text).toContain('QRT-OLDER-QUORATE');
+    expect(await leader.policies.get('app')).toBe(LOCKED);
+
+    const { exitCode, text } = await lab.quorate(['deploy', lab.environment, '--auto-approve', '--allow-older']);
+
+    expect(exitCode, text).toBe(0);
+    expect(await leader.policies.get('app')).not.toBe(LOCKED);
+  });
+
   test('a deploy replaces a lost node before it fails on a setting that it cannot correct', async () => {
     const leader = await admin();
+    await leader.write('sys/policies/acl/app', { policy: LOCKED });
     await leader.auth.disable('people');
     await leader.auth.enable('people', { type: 'approle' });
     await loseStandby();
