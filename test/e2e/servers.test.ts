@@ -37,11 +37,14 @@ describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a j
   setUp(scenario);
   snapshots(scenario);
   isolation(scenario);
-  if (SERVERS !== 'qemu') test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
-  recovery(scenario);
-  pullRequests(scenario);
-  upgrade(scenario);
-  reboots(scenario);
-  lostServer(scenario);
+  // On virtual machines, `qemu-hosts` has the upgrade and the lost server, and `long/qemu/reboot` the reboot.
+  if (SERVERS !== 'qemu') {
+    test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
+    recovery(scenario);
+    pullRequests(scenario);
+    upgrade(scenario);
+    reboots(scenario);
+    lostServer(scenario);
+  }
   destroy(scenario);
 });

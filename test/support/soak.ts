@@ -4,6 +4,11 @@ import { randomInt } from 'node:crypto';
 /** Whether this run has the long forms. */
 export const SOAK = process.env['QUORATE_SOAK'] === '1';
 
+/** Cases that only the long form runs: they combine values that other cases, or other suites, have already. */
+export function soakOnly<const Cases extends readonly unknown[]>(...cases: Cases): readonly Cases[number][] {
+  return SOAK ? cases : [];
+}
+
 /** For assertions that do not depend on the engine: this engine, or both in the long form. */
 export function oneEngine(name: 'vault' | 'openbao'): readonly ('vault' | 'openbao')[] {
   return SOAK ? ['vault', 'openbao'] : [name];

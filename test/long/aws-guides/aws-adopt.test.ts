@@ -19,12 +19,13 @@ import { HAS_MACHINES } from '../../support/drivers/nspawn/has-machines.js';
 import { Authority } from '../../support/engine/authority.js';
 import { RunningEngine } from '../../support/engine/running-engine.js';
 import { byHand, snapshotOf } from '../../support/labs/by-hand.js';
+import { soakOnly } from '../../support/soak.js';
 
 const HOST = `127.98.${randomInt(256)}.${randomInt(1, 255)}`;
 const BOUNDARY = `arn:aws:iam::${ACCOUNT}:policy/acme-boundary`;
 const WAITS = "nodes: 3,\n      standbyOf: 'outside',";
 const RELEASES: readonly EngineRelease[] = [
-  { name: 'vault', version: '1.21.4' },
+  ...soakOnly({ name: 'vault', version: '1.21.4' }),
   { name: 'openbao', version: '2.7.2' },
 ];
 

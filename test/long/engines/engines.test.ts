@@ -6,11 +6,12 @@ import { LabAccess } from '../../support/labs/lab-access.js';
 import { expectMountsKept, fillMounts } from '../../support/labs/mounts-of-users.js';
 import { expectNothingLost, figuresOf, type Rollout, rollOut } from '../../support/labs/rollout.js';
 import { fewestLive } from '../../support/labs/voter-watch.js';
+import { soakOnly } from '../../support/soak.js';
 
 const VAULT = 'vault@1.21.4';
 const OPENBAO = 'openbao@2.7.2';
 
-describe.each([VAULT, 'vault@2.0.1'])('a move from %s to OpenBao by a deploy', (vault) => {
+describe.each([VAULT, ...soakOnly('vault@2.0.1')])('a move from %s to OpenBao by a deploy', (vault) => {
   let lab: Lab;
   let access: LabAccess;
   let rollout: Rollout;

@@ -8,9 +8,10 @@ import { openbaoMain } from '../../support/labs/openbao.js';
 import { changeImage } from '../../support/labs/other-image.js';
 import { expectKept, type Rollout, rollOut } from '../../support/labs/rollout.js';
 import { fewestLive } from '../../support/labs/voter-watch.js';
+import { soakOnly } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
-describe.each(['transit', 'shamir'] as const)('OpenBao, sealed by %s', (seal) => {
+describe.each([...soakOnly('transit'), 'shamir'] as const)('OpenBao, sealed by %s', (seal) => {
   let lab: Lab;
   let access: LabAccess;
   let balancer: string;

@@ -2,8 +2,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { NumberedWrites } from '../../support/labs/numbered-writes.js';
+import { soakOnly } from '../../support/soak.js';
 
-describe.each(['vault@1.21.4', 'vault@2.0.1'])('a single node of %s', (vault) => {
+describe.each([...soakOnly('vault@1.21.4'), 'vault@2.0.1'])('a single node of %s', (vault) => {
   let lab: Lab;
   let access: LabAccess;
 

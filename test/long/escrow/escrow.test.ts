@@ -7,12 +7,13 @@ import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
-import { ENGINES, engineOf } from '../../support/labs/openbao.js';
+import { engineOf } from '../../support/labs/openbao.js';
 import { processesBelow } from '../../support/labs/processes.js';
+import { oneEngine } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 const CASES = [
-  ...ENGINES.map((engine) => ({ engine, auto: 'transit' }) as const),
+  ...oneEngine('openbao').map((engine) => ({ engine, auto: 'transit' }) as const),
   { engine: 'vault', auto: 'awskms' } as const,
 ];
 const SHAMIR = { QUORATE_LAB_SEAL: 'shamir' };

@@ -5,6 +5,7 @@ import { type LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { OwnMachines } from '../../support/labs/own-machines.js';
 import { filesWith, keyTexts } from '../../support/labs/peer-seal.js';
 import { RentedServers } from '../../support/platforms/hosts/rented.js';
+import { soakOnly } from '../../support/soak.js';
 import { cutAllPower, equip, expectBackUnattended, HARDWARE, PIN } from '../../support/stock/hardware.js';
 import { HAS_RIG, type Rig } from '../../support/stock/rig.js';
 import { until } from '../../support/until.js';
@@ -46,14 +47,18 @@ async function machines(kind: Kind): Promise<Site> {
   return { rig: own.rig, access: own.access, address: own.entry, declare, stop: () => own.end() };
 }
 
-describe.runIf(HAS_RIG).each([
-  { platform: 'hosts', kind: 'tpm', engine: 'vault' },
-  { platform: 'hosts', kind: 'hsm', engine: 'vault' },
-  { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
-  { platform: 'machines', kind: 'tpm', engine: 'openbao' },
-  { platform: 'machines', kind: 'hsm', engine: 'openbao' },
-  { platform: 'machines', kind: 'hsm', engine: 'vault' },
-] as const)('$platform with $kind and $engine', { timeout }, ({ platform, kind, engine }) => {
+describe
+  .runIf(HAS_RIG)
+  .each([
+    { platform: 'hosts', kind: 'tpm', engine: 'vault' },
+    { platform: 'machines', kind: 'hsm', engine: 'openbao' },
+    ...soakOnly(
+      { platform: 'hosts', kind: 'hsm', engine: 'vault' },
+      { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
+      { platform: 'machines', kind: 'tpm', engine: 'openbao' },
+      { platform: 'machines', kind: 'hsm', engine: 'vault' },
+    ),
+  ] as const)('$platform with $kind and $engine', { timeout }, ({ platform, kind, engine }) => {
   const [OLD, NEW] = RELEASES[engine];
   const { peers, inside } = HARDWARE[kind];
   let site: Site;

@@ -4,6 +4,7 @@ import { flat } from '../../support/mistakes/deployment.js';
 import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from '../../support/mistakes/everywhere.js';
 import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from '../../support/mistakes/sequences.js';
 import { Site } from '../../support/mistakes/site.js';
+import { SOAK } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const SEEDS = seeds();
@@ -116,7 +117,8 @@ for (const kind of ['machines', 'hosts'] as const) {
       await playSequence(site, seed);
     });
 
-    test.each(['state aged', 'state lost'] as const)(
+    const states = ['state aged', 'state lost'] as const;
+    test.each(SOAK ? states : [states[kind === 'machines' ? 0 : 1]])(
       '--rebuild-state moves it to new machines: %s',
       async (mistake) => {
         const before = await site.serving();

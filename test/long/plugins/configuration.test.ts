@@ -14,6 +14,7 @@ import {
 import { Lab } from '../../support/labs/lab.js';
 import { leaks, type Secret, textsBelow } from '../../support/labs/secrets.js';
 import { blocksOf } from '../../support/manual/pages.js';
+import { soakOnly } from '../../support/soak.js';
 
 const CDKTF_DEPLOY = ['node_modules/.bin/cdktf', 'deploy', 'inside', '--auto-approve'];
 
@@ -26,10 +27,12 @@ new ConfigurationStack(app, 'inside', { environment: '${environment}', ...JSON.p
 app.synth();
 `;
 
-describe.runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES).each([
-  { from: 'openbao@2.6.2', to: 'openbao@2.7.2', seal: 'static' },
-  { from: 'vault@1.21.4', to: 'vault@2.0.1', seal: 'transit' },
-])(
+describe
+  .runIf(HAS_VAULT_PROVIDER && HAS_POSTGRES)
+  .each([
+    { from: 'openbao@2.6.2', to: 'openbao@2.7.2', seal: 'static' },
+    ...soakOnly({ from: 'vault@1.21.4', to: 'vault@2.0.1', seal: 'transit' }),
+  ])(
   `the stack of init --with-configuration on $from${WITHOUT_VAULT_PROVIDER}${WITHOUT_POSTGRES}`,
   ({ from, to, seal }) => {
     let lab: Lab;

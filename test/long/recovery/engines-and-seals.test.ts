@@ -7,7 +7,7 @@ import { labOf, sealed } from '../../support/labs/openbao.js';
 import { REAL } from '../../support/labs/platform.js';
 import { sharedLab } from '../../support/labs/shared-lab.js';
 
-const CASES: ReturnType<typeof sealed> = REAL ? [['vault', 'transit']] : sealed('transit', 'shamir');
+const CASES: ReturnType<typeof sealed> = REAL ? [['vault', 'transit']] : sealed('transit');
 
 describe.each(CASES)('the worst day of %s, seal %s', (engine, seal) => {
   const shared = sharedLab({ label: 'worst', ...labOf(engine), variables: { QUORATE_LAB_SEAL: seal } });

@@ -7,11 +7,6 @@ import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { remainsOf } from '../../support/labs/machines.js';
 import { fewestLive, type Sighting, VoterWatch } from '../../support/labs/voter-watch.js';
 
-const SEVEN = [
-  { from: 3, to: 7, all: 'abcdefg', tolerance: 3, least: 3 },
-  { from: 7, to: 3, all: 'abc', tolerance: 1, least: 3 },
-];
-
 const lab = Lab.create({ label: 'scale', variables: { QUORATE_LAB_NODES: '1' } });
 const access = new LabAccess(lab);
 let balancer: string;
@@ -40,8 +35,8 @@ test('one node on raft is healthy and tolerates no loss', () => {
 describe.each([
   { from: 1, to: 3, all: 'abc', tolerance: 1, least: 1 },
   { from: 3, to: 5, all: 'abcde', tolerance: 2, least: 3 },
-  { from: 5, to: 3, all: 'abc', tolerance: 1, least: 3 },
-  ...SEVEN,
+  { from: 5, to: 7, all: 'abcdefg', tolerance: 3, least: 5 },
+  { from: 7, to: 3, all: 'abc', tolerance: 1, least: 3 },
 ])('$from nodes become $to', ({ from, to, all, tolerance, least }) => {
   let sightings: readonly Sighting[];
   let deployed: Outcome;

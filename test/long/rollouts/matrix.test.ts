@@ -13,6 +13,7 @@ import {
   rollOut,
 } from '../../support/labs/rollout.js';
 import { fewestLive } from '../../support/labs/voter-watch.js';
+import { soakOnly } from '../../support/soak.js';
 
 interface Case {
   readonly what: string;
@@ -22,21 +23,17 @@ interface Case {
   readonly change?: (lab: Lab) => void;
 }
 
-/** Each release that can be had is upgraded from, and not only to. */
 const CASES: readonly Case[] = [
-  { what: 'Vault 1.21.3 to 1.21.4', nodes: 3, from: 'vault@1.21.3', to: 'vault@1.21.4' },
   { what: 'Vault 1.19.0 to 1.21.4 on five nodes', nodes: 5, from: 'vault@1.19.0', to: 'vault@1.21.4' },
-  {
-    what: 'another image of the same version',
-    nodes: 3,
-    from: 'vault@1.21.4',
-    to: 'vault@1.21.4',
-    change: changeImage,
-  },
-  { what: 'Vault 1.21.4 to 2.0.1', nodes: 3, from: 'vault@1.21.4', to: 'vault@2.0.1' },
   { what: 'another image of Vault 2.0.1', nodes: 3, from: 'vault@2.0.1', to: 'vault@2.0.1', change: changeImage },
-  { what: 'OpenBao 2.6.2 to 2.7.2', nodes: 3, from: 'openbao@2.6.2', to: 'openbao@2.7.2' },
-  { what: 'OpenBao 2.7.1 to 2.7.2', nodes: 3, from: 'openbao@2.7.1', to: 'openbao@2.7.2' },
+  // `integration/upgrade` and its repeats, `e2e/servers`, `long/in-place/chain` and `long/released` have these rollouts.
+  ...soakOnly(
+    { what: 'Vault 1.21.3 to 1.21.4', nodes: 3, from: 'vault@1.21.3', to: 'vault@1.21.4' },
+    { what: 'another image of Vault 1.21.4', nodes: 3, from: 'vault@1.21.4', to: 'vault@1.21.4', change: changeImage },
+    { what: 'Vault 1.21.4 to 2.0.1', nodes: 3, from: 'vault@1.21.4', to: 'vault@2.0.1' },
+    { what: 'OpenBao 2.6.2 to 2.7.2', nodes: 3, from: 'openbao@2.6.2', to: 'openbao@2.7.2' },
+    { what: 'OpenBao 2.7.1 to 2.7.2', nodes: 3, from: 'openbao@2.7.1', to: 'openbao@2.7.2' },
+  ),
 ];
 
 describe.each(CASES)('a rollout of $what', ({ nodes, from, to, change }) => {

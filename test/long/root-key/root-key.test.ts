@@ -8,13 +8,13 @@ import { killMachine } from '../../support/labs/machines.js';
 import { mainOf } from '../../support/labs/main-of.js';
 import { engineOf } from '../../support/labs/openbao.js';
 import { sharedLab } from '../../support/labs/shared-lab.js';
+import { soakOnly } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 describe.each([
   ['openbao', 'peers'],
   ['vault', 'shamir'],
-  ['vault', 'peers'],
-  ['openbao', 'shamir'],
+  ...soakOnly(['vault', 'peers'], ['openbao', 'shamir']),
 ] as const)('the root key of %s with %s', (engine, seal) => {
   const main = (environment: string) => mainOf([{ environment }], { engine: engineOf(engine), seal: `Seal.${seal}()` });
   const { lab, access, put, get, succeeds, json } = sharedLab({ label: 'root', main });

@@ -6,11 +6,12 @@ import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
 import { NumberedWrites } from '../../support/labs/numbered-writes.js';
-import { ENGINES, engineOf } from '../../support/labs/openbao.js';
+import { engineOf } from '../../support/labs/openbao.js';
+import { oneEngine } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 const CASES = [
-  ...ENGINES.map((engine) => ({ engine, auto: 'transit' }) as const),
+  ...oneEngine('openbao').map((engine) => ({ engine, auto: 'transit' }) as const),
   { engine: 'vault', auto: 'awskms' } as const,
 ];
 

@@ -24,6 +24,7 @@ import { testEngine } from '../../support/engine/test-engine.js';
 import { Lab } from '../../support/labs/lab.js';
 import { leaks, textsBelow } from '../../support/labs/secrets.js';
 import { blocksOf } from '../../support/manual/pages.js';
+import { soakOnly } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 const GUIDE = 'guides/workloads';
@@ -59,10 +60,12 @@ new ConfigurationStack(app, 'other', { environment: 'other', ...props });
 app.synth();
 `;
 
-describe.runIf(HAS_VAULT_PROVIDER && HAS_KUBERNETES).each([
-  { from: 'vault@1.21.4', to: 'vault@2.0.1', seal: 'transit' },
-  { from: 'openbao@2.6.2', to: 'openbao@2.7.2', seal: 'static' },
-])(`workloads on $from${WITHOUT_VAULT_PROVIDER}${WITHOUT_KUBERNETES}`, ({ from, to, seal }) => {
+describe
+  .runIf(HAS_VAULT_PROVIDER && HAS_KUBERNETES)
+  .each([
+    { from: 'vault@1.21.4', to: 'vault@2.0.1', seal: 'transit' },
+    ...soakOnly({ from: 'openbao@2.6.2', to: 'openbao@2.7.2', seal: 'static' }),
+  ])(`workloads on $from${WITHOUT_VAULT_PROVIDER}${WITHOUT_KUBERNETES}`, ({ from, to, seal }) => {
   let lab: Lab;
   let vault: string;
   let nobody: Client;

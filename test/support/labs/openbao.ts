@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { soakOnly } from '../soak.js';
 import type { LabOptions } from './lab.js';
 import { mainOf } from './main-of.js';
 import { MACHINES } from './platform.js';
@@ -11,11 +12,12 @@ const BAO = process.env['QUORATE_BAO'];
 /** Engines that a suite of both is run on. */
 export const ENGINES = ['vault', 'openbao'] as const;
 
-type EngineAndSeal = readonly [engine: (typeof ENGINES)[number], seal: 'transit' | 'static' | 'shamir'];
+type SealName = 'transit' | 'shamir';
 
-/** Vault with both seals, and OpenBao with the given ones only, because the code is the same. */
-export function sealed(...openbao: readonly EngineAndSeal[1][]): readonly EngineAndSeal[] {
-  return [['vault', 'transit'], ['vault', 'shamir'], ...openbao.map((seal) => ['openbao', seal] as const)];
+/** OpenBao with this seal, and Vault with the other. The long form has all four combinations. */
+export function sealed(seal: SealName): readonly (readonly [(typeof ENGINES)[number], SealName])[] {
+  const other = seal === 'transit' ? 'shamir' : 'transit';
+  return [['vault', other], ['openbao', seal], ...soakOnly(['vault', seal], ['openbao', other])];
 }
 
 /** Expression of the engine: the release that suites run on, or the OpenBao binary of `QUORATE_BAO`. */
