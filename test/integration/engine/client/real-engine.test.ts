@@ -1,4 +1,6 @@
 import { randomInt } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -45,6 +47,8 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
   afterAll(() => engine?.stop());
 
   test('the audit device moves once when several nodes of another engine join at the same time', async () => {
+    // As on a node. Vault would create it with the mode of the file, so that only root could enter it.
+    await mkdir(join(engine.home, 'logs'));
     await ensureAudit(root, true);
     await Promise.all([1, 2, 3].map(() => makeWayForConfigured(root)));
     expect(Object.keys(await root.audit.list())).toEqual(['quorate-former/']);
