@@ -2,10 +2,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Lab } from '../../support/labs/lab.js';
+import { SOAK } from '../../support/soak.js';
 
 /** Number of parallel deploys: on a busy computer cdktf is late to read what Terraform prints right before it ends. */
 const AT_ONCE = 10;
-const EACH = 5;
+const EACH = SOAK ? 5 : 1;
 
 const labs = Array.from({ length: AT_ONCE }, () => Lab.create({ label: 'refusals' }));
 
