@@ -156,7 +156,7 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
     const verb = (user: string) => as(user, `sh -c 'echo nothing | ${ASK_COMMANDS}'`);
     expect((await verb(MACHINE_USERS.engine)).said).toContain('EACCES');
     expect((await verb(MACHINE_USERS.operator)).said).toContain('EACCES');
-    expect((await verb(MACHINE_USERS.agent)).said).toContain('failed: not one of start');
+    expect((await verb(MACHINE_USERS.agent)).said).toContain('failed: unknown command');
   });
 
   it('is hardened: systemd rates the engine’s unit as OK, and only the named ports are open', async () => {
