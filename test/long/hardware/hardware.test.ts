@@ -51,10 +51,10 @@ describe
   .runIf(HAS_RIG)
   .each([
     { platform: 'hosts', kind: 'tpm', engine: 'vault' },
+    { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
     { platform: 'machines', kind: 'hsm', engine: 'openbao' },
     ...soakOnly(
       { platform: 'hosts', kind: 'hsm', engine: 'vault' },
-      { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
       { platform: 'machines', kind: 'tpm', engine: 'openbao' },
       { platform: 'machines', kind: 'hsm', engine: 'vault' },
     ),
