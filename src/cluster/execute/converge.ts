@@ -136,7 +136,8 @@ async function untilConverged(convergence: Running): Promise<Observation> {
       leaderlessSince = null;
     } catch (error) {
       if (isLeaderless(error)) {
-        leaderlessSince ??= now;
+        // Not since the step began: a step-down may have drained clients for longer than the limit.
+        leaderlessSince ??= Date.now();
         if (Date.now() - leaderlessSince > LEADERLESS_MS * slownessOf(spec.settings)) throw error;
       } else if (isInterruptedSetting(error, head) && interruptions < TOLERATED_INTERRUPTIONS) {
         interruptions += 1;
