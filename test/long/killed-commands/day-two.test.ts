@@ -6,7 +6,6 @@ import { LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-acce
 import { killMachine } from '../../support/labs/machines.js';
 import { ENGINES, labOf } from '../../support/labs/openbao.js';
 import { reads } from '../../support/labs/reads.js';
-import { oneEngine } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 vi.setConfig({ testTimeout: 900_000, hookTimeout: 600_000 });
@@ -67,7 +66,7 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
     await lab.remove();
   });
 
-  if (nodes === 3 && oneEngine('openbao').includes(engine))
+  if (nodes === 3)
     test.each(SIMPLE)('%s is completed', async (command) => {
       const run = () => killed(...command.split(' '), lab.environment, '--json');
       await (command === 'step-down' ? whileCounting(access, run) : run());
