@@ -20,7 +20,7 @@ export interface LockOptions {
   readonly operation: string;
   /**
    * Milliseconds that a lease lasts without a renewal. The holder looks six times in that period, and renews the lease
-   * when half of the time has passed. If it cannot, it stops when the lease ends.
+   * every second time. If it cannot, it stops when the lease ends.
    * @default 30000
    */
   readonly ttl?: number;
@@ -50,6 +50,9 @@ const MOST_CONFLICTS = 20;
 
 /** How often a holder looks at its lease while that lasts. */
 const BEATS = 6;
+
+/** The part of a lease after which it is renewed. It lies between two beats, so that jitter never delays a renewal. */
+const RENEWAL_DUE = 1.5 / BEATS;
 
 /** Two clocks seldom differ by more milliseconds. Good enough to show a holder, but not to take a lock over. */
 const CLOCK_ALLOWANCE = 120_000;
@@ -143,7 +146,7 @@ export class OperationLock {
   }
 
   /**
-   * Reads the lease from the store and checks that it is still ours. Renews it when less than half of its time is left.
+   * Reads the lease from the store and checks that it is still ours. Renews it if that is due.
    *
    * @throws QuorateError `QRT-LOCK-LOST`; the caller stops before its next mutating step. Errors of the store are
    * passed on: a lease that cannot be read does not count as held, but may do so again until it has run out.
@@ -225,7 +228,7 @@ export class OperationLock {
     if (this.released || present?.record.holder?.nonce !== this.holder.nonce) throw this.taken(present?.record);
     this.lease = present;
     const { record } = present;
-    if (this.age < record.ttl_ms / 2) return;
+    if (this.age < record.ttl_ms * RENEWAL_DUE) return;
     const begun = performance.now();
     const renewed = { ...record, renewals: record.renewals + 1, renewed: new Date(this.clock()).toISOString() };
     const lease = await replaceLease(this.store, present, renewed);
