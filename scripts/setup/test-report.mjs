@@ -38,7 +38,7 @@ function excerpt(text) {
   return text
     .split('\n')
     .filter((line) => line.trim() && !/^ +at .*(node:|node_modules)/.test(line))
-    .filter((_, at, lines) => at < 3 || at >= lines.length - 12)
+    .filter((_, at, lines) => at < 3 || at >= lines.length - 20)
     .map((line) => `    ${line.slice(0, 300)}\n`)
     .join('');
 }

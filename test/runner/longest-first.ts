@@ -1,13 +1,9 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/**
- * Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this.
- * `servers` builds the stock system that `adopt-in-place` uses, so that starts later and finds it in the cache.
- */
+/** Test files that take minutes: if one started last, it would run alone at the end. Their size does not show this. */
 const LONG = [
   'unit/property/laws',
   'integration/lab',
-  'e2e/servers',
   'e2e/worst-day',
   'e2e/day-two',
   'e2e/vault-upgrade',

@@ -44,7 +44,7 @@ test.each([
       'test.code': '1\n',
       'test.json': vitestReport({ numFailedTests: 1, testResults: failedFile({ assertionResults: [FAILED_TEST] }) }),
     },
-    /a\.test\.ts: deploys\n( +a step\n){14} +the cause/,
+    /a\.test\.ts: deploys\n( +a step\n){22} +the cause/,
   ],
 ])('the report fails for %s, and gives the reason', async (_, changes, reason) => {
   const { exitCode, stdout } = await report(changes);
