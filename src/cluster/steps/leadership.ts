@@ -5,7 +5,7 @@ import { waitUntil } from '../../lib/index.js';
 import { nodeAt, reasonOf, slownessOf } from '../../schema/index.js';
 import type { MachineView } from '../access.js';
 import { quorumOf } from '../model/index.js';
-import { activeAddress, addressOf, type StepContext } from './context.js';
+import { activeAddress, addressOf, isLeaderless, type StepContext } from './context.js';
 import { drainWithdrawn } from './drain.js';
 import { whileHolding } from './hold-clients.js';
 import { awaitOpenRequests } from './open-requests.js';
@@ -17,6 +17,7 @@ const INTERRUPTED_MS = 10_000;
 /** A log that still grows may mean a slow disk. Background jobs write too, so it only multiplies the limit. */
 const WHILE_WRITING = 4;
 const STANDBY_MS = 1_000;
+const STEP_DOWN_ATTEMPTS = 3;
 /**
  * Time after a step-down in which the next leader usually sets itself up. A standby that is asked for the leader then
  * connects too early, and forwards nothing until it tries again, a second later.
@@ -78,13 +79,18 @@ async function prepareStepDown(
 
 /** Asks this engine, and no other, to step down. False if it is not the active node. A lost reply counts as delivered. */
 export async function stepDownIfActive(engine: EngineClient): Promise<boolean> {
-  try {
-    await engine.stepDown({ onlySelf: true });
-  } catch (error) {
-    if (error instanceof EngineError && (await engine.health()).code !== 200) return false;
-    if (!(error instanceof EngineUnreachable && error.maybeDelivered)) throw error;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      await engine.stepDown({ onlySelf: true });
+      return true;
+    } catch (error) {
+      if (error instanceof EngineUnreachable && error.maybeDelivered) return true;
+      if (!(error instanceof EngineError)) throw error;
+      if ((await engine.health()).code !== 200) return false;
+      // It refused during an election, and has won that since.
+      if (!isLeaderless(error) || attempt === STEP_DOWN_ATTEMPTS) throw error;
+    }
   }
-  return true;
 }
 
 /** Waits until a node is active, or its setup should have ended. Unlike an observation, this asks nobody for the leader. */

@@ -66,6 +66,18 @@ describe('a step-down', () => {
     expect(await stepDown({ ...context(), progress: () => undefined }, 'd-00000004')).toBeNull();
   });
 
+  it('is requested again from a node that refused it during an election, and won that', async () => {
+    const refusing = (times: number) => {
+      const error = new EngineError('PUT', 'sys/step-down', 500, ['active cluster node not found']);
+      let requests = 0;
+      return { stepDown: vi.fn(async () => (++requests <= times ? Promise.reject(error) : undefined)) };
+    };
+    const once = refusing(1);
+    expect(await outcome(once)).toBe('');
+    expect(once.stepDown).toHaveBeenCalledTimes(2);
+    expect(await outcome(refusing(Infinity))).toContain('active cluster node not found');
+  });
+
   it('is not forwarded by a leader that has just become a standby, and fails if the leader refuses it', async () => {
     const refusing = (codeAfter: number) => {
       let code = 200;
