@@ -7,6 +7,8 @@ export interface RunOptions {
   readonly rehearsal?: boolean | undefined;
   /** The plan is that of `quorate deploy`: not of a destroy, nor of a review on another computer. */
   readonly deploying?: boolean | undefined;
+  /** The plan is that of `quorate destroy`. Terraform begins it with an ordinary plan, which is never applied. */
+  readonly destroying?: boolean | undefined;
   /** `adopt --in-place`: nodes are created alongside a running installation, and stay empty. */
   readonly inPlace?: boolean | undefined;
   /** `heal` and `compact`: the user's settings are left as they are. */
@@ -24,6 +26,7 @@ export interface RunOptions {
 export const RUN_VARIABLES: Readonly<Record<keyof RunOptions, string>> = {
   rehearsal: 'QUORATE_REHEARSE',
   deploying: 'QUORATE_DEPLOYING',
+  destroying: 'QUORATE_DESTROYING',
   inPlace: 'QUORATE_IN_PLACE',
   repairOnly: 'QUORATE_REPAIR_ONLY',
   rebuildState: 'QUORATE_REBUILD_STATE',
@@ -47,6 +50,7 @@ export function runOptions(env: NodeJS.ProcessEnv) {
   return {
     rehearsal: read('rehearsal') === '1',
     deploying: read('deploying') === '1',
+    destroying: read('destroying') === '1',
     inPlace: read('inPlace') === '1',
     repairOnly: read('repairOnly') === '1',
     rebuildState: read('rebuildState'),

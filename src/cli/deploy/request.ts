@@ -55,6 +55,7 @@ export function readRequest(io: CommandIO, stack: string, options: DeployOptions
     ...options.run,
     rehearsal,
     deploying: !options.destroy,
+    destroying: options.destroy === true,
     ...(options.rebuildState && { rebuildState: originalName(io.cwd, environment) }),
     ...(options.allowOlder && { allowOlder: originalName(io.cwd, environment) }),
   };

@@ -16,7 +16,7 @@ import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
 import { assertNotAwaitingData } from '../../operations/kits/progress.js';
 import { wantedReturn } from '../../operations/rollback/restore-cost.js';
-import { hasSecondary, QuorateError, UNFINISHED_DEPLOY } from '../../schema/index.js';
+import { hasSecondary, QuorateError, runOptions, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import {
   driftOf,
@@ -57,6 +57,8 @@ export const cluster = defineResource(quorateCluster).handledBy({
       if (ctx.config.standby_of === null) await assertNotAwaitingData(ctx.provider.environment(environment));
     }
     await checkStateIsCurrent(ctx);
+    // A destroy applies no edit of the stack, so none may refuse it.
+    if (ctx.prior !== null && runOptions(process.env).destroying) return;
     const returnTo = await returnOf(ctx);
     await planEdits(ctx, returnTo?.done === false, () => planDeploy(ctx, returnTo));
     planUpload(ctx.provider);

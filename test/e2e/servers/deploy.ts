@@ -5,7 +5,7 @@ import { tokensOf } from '../../support/configuration/tokens.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
 import { COPIES, initWithSetUp, SHARED } from '../../support/platforms/hosts/set-up.js';
-import { deployResult, type Scenario } from './scenario.js';
+import { deployResult, OLD, type Scenario } from './scenario.js';
 
 /** From an empty directory to a cluster with a secret. */
 export function firstDeploy(scenario: Scenario): void {
@@ -79,8 +79,10 @@ export function destroy(scenario: Scenario): void {
       expect(await footprintOf(team.rig, server)).not.toBe(team.footprints.get(server));
 
     const copies = (await team.run(backup, `find ${COPIES} -name '*.snap'`)).split('\n');
+    // A deploy would refuse this revert of the upgrade.
+    team.edit(`'${team.version}'`, `'${OLD}'`);
     const { exitCode, text } = await team.quorate('destroy', '--auto-approve');
-    expect(exitCode).toBe(0);
+    expect(exitCode, text).toBe(0);
     // Members copy their last snapshots as they leave.
     expect(text.indexOf('destroy quorate_backup_server.backup …')).toBeGreaterThan(
       text.lastIndexOf('destroy quorate_member'),

@@ -132,6 +132,16 @@ describe('the plan of a cluster', () => {
     },
   );
 
+  test('does not refuse a destroy for a downgrade in the stack', async () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { members } = spec(['a-00000004', 'b-00000005', 'c-00000006']);
+    const older = { ...CONFIG, members, engine: { name: 'vault', version: '1.20.0' } };
+    vi.stubEnv('QUORATE_DESTROYING', '0');
+    expect((await project().plan(STATE, older)).diagnostics[0]?.summary).toContain('QRT-DOWNGRADE');
+    vi.stubEnv('QUORATE_DESTROYING', '1');
+    expect((await project().plan(STATE, older)).diagnostics).toEqual([]);
+  });
+
   test('starts a stopped machine that the stack keeps', async () => {
     const { planned, diagnostics } = await project().plan({ ...STATE, converged: false, down: ['b'] }, CONFIG);
     expect(planned).toMatchObject({ membership_plan: [{ step: 'start b', voters: 3, quorum: 2, tolerance: 1 }] });
