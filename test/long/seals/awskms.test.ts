@@ -4,7 +4,7 @@ import { PORTS, type StatusReport } from '../../../src/schema/index.js';
 import { refusal, Trouble } from '../../support/aws/trouble.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
-import { LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-access.js';
+import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
 import { engineOf } from '../../support/labs/openbao.js';
 import { killByPidFiles } from '../../support/labs/processes.js';
@@ -13,6 +13,7 @@ import { until as untilSoon } from '../../support/until.js';
 /** Long enough for the growing delays between the starts of an engine that exits at once. */
 const BACK_OFF_MS = 90_000;
 const until = <T>(what: string, poll: () => Promise<T>) => untilSoon(what, poll, BACK_OFF_MS);
+const FAULTS = ['unreachable', 'DisabledException', 'IncorrectKeyException'];
 
 describe('a cluster that is unsealed by a KMS key', () => {
   let lab: Lab;
@@ -54,11 +55,16 @@ describe('a cluster that is unsealed by a KMS key', () => {
     await expectHealthy();
   });
 
-  test.each(['unreachable', 'DisabledException', 'IncorrectKeyException'])(
+  test.each(FAULTS)(
     'with its key %s: running engines go on, a starting one waits, and none is initialized again',
     async (mode) => {
+      // Another node for each fault: `status` reports an engine that was killed three times.
+      const follower = before.nodes[FAULTS.indexOf(mode)]?.id ?? '';
+      if ((await lab.status()).leader === follower) {
+        const { exitCode, text } = await lab.quorate(['node', 'step-down', lab.environment]);
+        expect(exitCode, text).toBe(0);
+      }
       kms.mode = mode === 'unreachable' ? mode : refusal(mode);
-      const [, follower] = leaderAndFollower(await lab.status());
       await killByPidFiles(access.machine(follower), 'engine.pid');
       kms.requests = 0;
       await until('the engine has asked for its key', async () => kms.requests > 1 || { not: kms.requests });
