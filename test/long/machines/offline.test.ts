@@ -31,7 +31,9 @@ describe.runIf(HAS_MACHINES)('a computer that reaches no network and has an empt
   });
 
   test('bakes one from a file that another computer has exported, and its machines serve', async () => {
-    const exported = await lab.quorate(['engine', 'export', ENGINE, '--out', 'offline.tar']);
+    // The export downloads what is not in the cache, possibly from a mirror with a private CA.
+    const variables = { NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
+    const exported = await lab.quorate(['engine', 'export', ENGINE, '--out', 'offline.tar'], { variables });
     expect(exported.exitCode, exported.text).toBe(0);
     const checksum = /--checksum (\w+)/.exec(exported.text)?.[1] ?? '';
     const imported = await quorate('engine', 'import', 'offline.tar', '--checksum', checksum);
