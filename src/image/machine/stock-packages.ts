@@ -143,7 +143,7 @@ async function carried(path: string, sha256: string, cache: string, signal: Abor
   await mkdir(cache, { recursive: true });
   const http = await openHttp(process.env);
   const own = process.env['QUORATE_DEBIAN_MIRROR'];
-  let last: unknown;
+  const failures: unknown[] = [];
   try {
     for (const site of own === undefined ? SITES : [own]) {
       const draft = `${file}.draft-${process.pid}`;
@@ -152,7 +152,7 @@ async function carried(path: string, sha256: string, cache: string, signal: Abor
         await writeFile(draft, body);
       } catch (error) {
         signal.throwIfAborted();
-        last = error;
+        failures.push(error);
         continue;
       }
       const found = await sha256Of(draft);
@@ -165,5 +165,6 @@ async function carried(path: string, sha256: string, cache: string, signal: Abor
     await http.close();
   }
   const fix = 'Check the network and HTTPS_PROXY, or set QUORATE_DEBIAN_MIRROR to a mirror that this host reaches.';
-  throw new QuorateError('QRT-BAKE-PACKAGES', reasonOf(last), privateCaFix(last) ?? fix, { cause: last });
+  const cause = failures.find(privateCaFix) ?? failures[0];
+  throw new QuorateError('QRT-BAKE-PACKAGES', failures.map(reasonOf).join('; '), privateCaFix(cause) ?? fix, { cause });
 }

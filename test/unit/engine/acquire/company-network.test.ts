@@ -30,9 +30,10 @@ async function untrustedSite(): Promise<string> {
   return `https://127.0.0.1:${await listening(createTlsServer({ cert, key }))}`;
 }
 
-async function proxyTo(sitePort: number) {
+async function proxyTo(sitePort: number, blockedHost?: string) {
   const proxy = { port: 0, tunnels: 0 };
-  const server = createServer().on('connect', (_, client) => {
+  const server = createServer().on('connect', (request, client) => {
+    if (request.url === `${blockedHost}:443`) return void client.end('HTTP/1.1 403 Forbidden\r\n\r\n');
     proxy.tunnels += 1;
     const site = connect(sitePort, '127.0.0.1', () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
     pipeline(site, client, site, () => undefined);
@@ -58,6 +59,15 @@ test('a private CA is named as the cause by every download, and by the store', a
   const store = new BucketStore((await VersionedBucket.open()).location({ endpoint: site }));
   await expect(store.get('lock')).rejects.toMatchObject(named);
   await expect(download(site.replace('https', 'http'))).rejects.not.toMatchObject(named);
+});
+
+test('a blocked second site for packages does not hide the private CA of the first', async () => {
+  const proxy = await proxyTo(Number(new URL(await untrustedSite()).port), 'snapshot.debian.org');
+  vi.stubEnv('HTTPS_PROXY', `127.0.0.1:${proxy.port}`).stubEnv('QUORATE_DEBIAN_MIRROR', undefined);
+  await expect(carriedPackages(await temporaryDir(), AbortSignal.timeout(60_000))).rejects.toMatchObject({
+    message: expect.stringMatching(/deb\.debian\.org.*certificate.*; .*snapshot\.debian\.org.*403/),
+    fix: expect.stringContaining('NODE_EXTRA_CA_CERTS'),
+  });
 });
 
 test.each(['127.0.0.1', 'localhost', 'me:pass@127.0.0.1', ' http://127.0.0.1'])(
