@@ -63,11 +63,11 @@ describe.runIf(HAS_SSHD)('copies of snapshots in a directory on another host', (
     });
 
     renameSync(dir, `${dir}-away`);
-    const missing = async () => (await problems()).find(({ code }) => code === 'QRT-SNAPSHOT-UNCOPIED');
-    const problem = await until('status tells', async () => (await missing()) ?? { not: null }).finally(() =>
-      renameSync(`${dir}-away`, dir),
-    );
-    expect(problem.message).toContain(`there is no directory ${dir}`);
+    // A copy that is under way fails with the server's own error. The next attempt looks for the directory.
+    await until('status names the missing directory', async () => {
+      const problem = (await problems()).find(({ code }) => code === 'QRT-SNAPSHOT-UNCOPIED');
+      return problem?.message.includes(`there is no directory ${dir}`) || { not: problem };
+    }).finally(() => renameSync(`${dir}-away`, dir));
     await until('status is content', async () => (await problems()).length === 0 || { not: await problems() });
 
     await here.prepareMount(await here.balancer());
