@@ -50,7 +50,7 @@ describe.runIf(HAS_RIG)('an upgrade of own servers by an operator without a sand
       });
     }
     edit(join(lab.dir, 'stacks/main.ts'), (text) =>
-      text.replace('Engine.parse(engine)', 'engine.path ? Engine.file(engine) : Engine.parse(engine)'),
+      text.replace('Engine.parse(engine, options)', 'engine.path ? Engine.file(engine) : $&'),
     );
     rented.declare(servers, OLD, { nodes: servers.length });
     const deployed = await rented.quorate('deploy', '--auto-approve');
