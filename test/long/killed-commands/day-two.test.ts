@@ -6,6 +6,7 @@ import { LabAccess, leaderAndFollower, MOUNT } from '../../support/labs/lab-acce
 import { killMachine } from '../../support/labs/machines.js';
 import { ENGINES, labOf } from '../../support/labs/openbao.js';
 import { reads } from '../../support/labs/reads.js';
+import { oneEngine } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 vi.setConfig({ testTimeout: 900_000, hookTimeout: 600_000 });
@@ -13,21 +14,24 @@ vi.setConfig({ testTimeout: 900_000, hookTimeout: 600_000 });
 /** Five nodes for the tests that remove a live voter. */
 const CLUSTERS = [...ENGINES.map((engine) => [engine, 3] as const), ['vault', 5] as const];
 
-/** Commands whose only argument is the environment, in an order in which none breaks the next one. */
+/**
+ * Commands whose only argument is the environment, in an order in which none breaks the next one. Those that involve
+ * neither Raft, the seal nor a restore have one engine.
+ */
 const SIMPLE = [
-  'keys rotate',
-  'keys rekey',
-  'keys verify',
-  'keys ssh',
-  'certs renew',
-  'certs rollover',
-  'certs rollover',
-  'snapshot take',
-  'snapshot prune',
-  'configure',
-  'step-down',
-  'drill restore',
-];
+  ['keys rotate', ENGINES],
+  ['keys rekey', ENGINES],
+  ['keys verify', ENGINES],
+  ['keys ssh', oneEngine('vault')],
+  ['certs renew', oneEngine('vault')],
+  ['certs rollover', oneEngine('openbao')],
+  ['certs rollover', oneEngine('openbao')],
+  ['snapshot take', ENGINES],
+  ['snapshot prune', oneEngine('vault')],
+  ['configure', oneEngine('vault')],
+  ['step-down', ENGINES],
+  ['drill restore', ENGINES],
+] as const;
 
 describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (engine, nodes) => {
   let lab: Lab;
@@ -66,8 +70,9 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
     await lab.remove();
   });
 
+  const commands = SIMPLE.filter(([, engines]) => engines.includes(engine)).map(([command]) => command);
   if (nodes === 3)
-    test.each(SIMPLE)('%s is completed', async (command) => {
+    test.each(commands)('%s is completed', async (command) => {
       const run = () => killed(...command.split(' '), lab.environment, '--json');
       await (command === 'step-down' ? whileCounting(access, run) : run());
       await isWhole();
