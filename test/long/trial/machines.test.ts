@@ -16,7 +16,7 @@ describe.runIf(HAS_RIG)(
     let own: OwnMachines;
 
     beforeAll(async () => {
-      own = await OwnMachines.start({ kind: 'nspawn', variables: { ENGINE: 'vault@1.21.1', NODES: '1' } });
+      own = await OwnMachines.start({ kind: 'nspawn', variables: { ENGINE: 'vault@1.21.4', NODES: '1' } });
       own.lab.wrapper = WITHOUT_SANDBOX;
       await own.deploy();
     }, timeout);
@@ -32,7 +32,7 @@ describe.runIf(HAS_RIG)(
       const [node] = (await own.healthy()).nodes;
       expect(node?.version).toBe('2.7.2');
       expect(text).toContain(`the trial runs on ${node?.id}, because it cannot run here`);
-      expect(text).toContain(`copy vault 1.21.1 to ${node?.id}`);
+      expect(text).toContain(`copy vault 1.21.4 to ${node?.id}`);
       expect(text).toContain('openbao 2.7.2 is active on the copy');
       expect(await own.rig.run(own.nameOf(node?.id), LEFT)).toBe('');
     });
