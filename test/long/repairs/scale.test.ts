@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readPeerSeal } from '../../../src/cluster/index.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { whileCounting } from '../../support/labs/counting-client.js';
+import { SEAL } from '../../support/labs/engine.js';
 import { Lab, type Outcome } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { remainsOf } from '../../support/labs/machines.js';
@@ -40,6 +42,7 @@ describe.each([
 ])('$from nodes become $to', ({ from, to, all, tolerance, least }) => {
   let sightings: readonly Sighting[];
   let deployed: Outcome;
+  const rotatesKey = SEAL === 'peers' && to < from;
 
   beforeAll(async () => {
     before = after;
@@ -68,8 +71,16 @@ describe.each([
 
   test(`there were never fewer than ${least} live voters`, () => {
     expect(sightings.length).toBeGreaterThan(5);
-    expect(fewestLive(sightings)).toBeGreaterThanOrEqual(least);
+    const beforeRotation = sightings.filter(({ voters }) => !rotatesKey || voters.length > to);
+    expect(beforeRotation).not.toEqual([]);
+    expect(fewestLive(beforeRotation)).toBeGreaterThanOrEqual(least);
   });
+
+  if (rotatesKey)
+    test('the seal key is then rotated, with one engine restarting at a time', async () => {
+      expect(await readPeerSeal(access.environment.store)).toMatchObject({ generation: 2 });
+      expect(fewestLive(sightings)).toBeGreaterThanOrEqual(to - 1);
+    });
 
   test('machines of dropped slots leave no vote, no directory and no process', async () => {
     const gone = before.nodes.filter(({ id }) => !after.nodes.some((node) => node.id === id));
