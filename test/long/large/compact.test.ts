@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import { readPeerSeal } from '../../../src/cluster/index.js';
 import { wholeLog } from '../../../src/operations/compact/gain.js';
-import { ENGINE } from '../../support/labs/engine.js';
+import { ENGINE, SEAL } from '../../support/labs/engine.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { NumberedWrites } from '../../support/labs/numbered-writes.js';
@@ -93,7 +94,11 @@ describe('quorate compact', () => {
       expect(one.node).not.toBe(one.node_before);
       expect(one.bytes).toBeLessThan(one.bytes_before / 2);
     }
-    expect(fewestLive(seen)).toBeGreaterThanOrEqual(3);
+    // With the peer seal, every removal rotates the key, which restarts one engine at a time.
+    const rotatesKey = SEAL === 'peers';
+    if (rotatesKey) expect((await readPeerSeal(access.environment.store)).generation).toBe(1 + nodes.length);
+    expect(seen.filter((sighting) => sighting.voters.length < 3)).toEqual([]);
+    expect(fewestLive(seen)).toBeGreaterThanOrEqual(rotatesKey ? 2 : 3);
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
     expect(writes.acknowledged.length).toBeGreaterThan(100);
     expect(await writes.lost()).toEqual([]);
