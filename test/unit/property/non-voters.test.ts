@@ -53,6 +53,15 @@ describe('with non-voters, the laws of the planner', () => {
     expect(play(life).world.log.join('\n')).toMatch(/fault data-damaged (\S+)\n.*ROLLED-BACK.* reset \1\n/s);
   });
 
+  test('hold when a non-voter joins while a dead voter waits for its replacement', () => {
+    const faults = storm(['operator-killed', 113, 0], ['machine-stopped', 38, 0]);
+    const life: Scenario = { ...THERE_AND_BACK, seed: 0, changes: ['new-image'], reaction: 'roll-back', faults };
+    expect(judged(life)).toEqual([]);
+    expect(play(life).world.log.join('\n')).toMatch(
+      /fault machine-stopped (\S+)\n.* join fa-\d+ .* remove \1\n.* promote /s,
+    );
+  });
+
   test('move leadership back once', () => {
     const { world } = play(THERE_AND_BACK);
     const back = world.log.slice(world.log.findIndex((line) => line.endsWith('the first place is to lead')));

@@ -232,7 +232,8 @@ function judgeJoin(
   const dead = observed.voters.filter(
     (id) => isDown(world, id) && !observed.wanted.includes(id) && world.now >= world.node(id).cutUntil,
   );
-  if (dead.length > 0 && observed.live.length >= quorumOf(observed.voters.length))
+  // A node that never votes does not change the quorum.
+  if (dead.length > 0 && !world.follows(step.node) && observed.live.length >= quorumOf(observed.voters.length))
     world.violated('3', `${step.node} joins while the dead ${dead.join()} has a vote`);
   if (capabilities.nonVoters) {
     if (!step.nonVoter) world.violated('4', `${step.node} joins as a voter`);
