@@ -142,12 +142,12 @@ const MOST_LINES = 60;
 
 /**
  * A value with an inner structure as lines, masked: `name: "web"`, with what belongs to a block indented below it. Parts
- * that are not set are left out. Undefined for values that are as readable on one line.
+ * that are not set are left out. Undefined for other values, and if no part is set.
  */
 export function showLines(value: unknown, marks: Marks, masker: Masker): SafeText[] | undefined {
   if (marks.sensitive === true || marks.unknown === true || !isStructured(value)) return undefined;
   const lines = linesOf(value, marks, masker);
-  if (lines.length < 2) return undefined;
+  if (lines.length === 0) return undefined;
   const more = lines.length - MOST_LINES;
   return (more <= 0 ? lines : [...lines.slice(0, MOST_LINES), `… ${more} more lines`]) as SafeText[];
 }

@@ -92,6 +92,14 @@ describe('a report says what a thing is', () => {
     expect(JSON.stringify(review)).not.toContain('k3-Lvv92');
   });
 
+  it('leaves out what is not set from a block with a single option', async () => {
+    const unset = Object.fromEntries(Array.from({ length: 14 }, (_, index) => [`option_${index}`, null]));
+    const review = reviewSynthetic([update('a.b', { options: null }, { options: { ...unset, log_level: 'debug' } })]);
+    const report = await render(review, 'terminal');
+    expect(report).toMatch(/\+ options:\n\s+\+ {3}log_level: "debug"/);
+    expect(report).not.toContain('option_0');
+  });
+
   it('groups many changes by module, and counts them by type', async () => {
     const of = (module: string, count: number) =>
       Array.from({ length: count }, (_, index) =>
