@@ -24,7 +24,7 @@ export function headlineOf(
     );
     const title = worst[0] === undefined ? say`acknowledged findings` : titleOf(worst[0], quorum.length > 1);
     const more = worst.length > 1 ? say` (and ${counted(worst.length - 1, 'other finding')})` : say``;
-    if (edits !== null && title.includes(edits)) parts.shift();
+    if (edits?.split(', ').every((part) => title.includes(part))) parts.shift();
     parts.unshift(say`${title}${more}`);
   }
   return joined(parts, ' · ');

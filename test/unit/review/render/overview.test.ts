@@ -52,13 +52,13 @@ it('repeats the overview and the open findings when they have scrolled away', as
   expect(text.split('\n').slice(-20).join('\n')).toMatch(/clients +requests fail.*Open findings.*blocked: /s);
 });
 
-it('says in the headline that there is no way back from OpenBao', async () => {
+it('says once in the headline that there is no way back from OpenBao', async () => {
   const plan = JSON.parse(realPlanText('lab-upgrade'), (key, value) =>
     key === 'engine' && value?.version === '1.21.1' ? { ...value, name: 'openbao', version: '2.7.2' } : value,
   );
   const review = reviewPlan(toPlan(plan));
   const expected = 'vault 1.19.0 → openbao 2.7.2, no way back';
-  expect(review.headline).toContain(expected);
+  expect(review.headline.match(/vault 1\.19\.0 → openbao 2\.7\.2[:,] no way back/g)).toHaveLength(1);
   for (const format of FOR_PEOPLE) expect(await render(review, format)).toContain(`lab: ${expected}`);
 });
 
