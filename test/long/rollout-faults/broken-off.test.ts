@@ -28,6 +28,8 @@ const STEPS = [
   'settle',
 ] as const;
 const BLOWS = 4;
+/** Each interruption costs a deploy by `cdktf`, beside the clients: about 75 s on two busy 2.0 GHz cores. */
+const LONGEST_DEPLOY_MS = 150_000;
 
 /** A random sample of the steps, in their order. */
 function sample(seed: number): readonly string[] {
@@ -50,6 +52,7 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
   let other: Lab;
   let access: LabAccess;
   let rollout: Observed;
+  const timeout = (blows.length + 2) * LONGEST_DEPLOY_MS;
 
   beforeAll(async () => {
     lab = Lab.create({ label: 'broken' });
@@ -64,7 +67,7 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
       for (const step of blows.slice(-1)) await killAt(other, step, NEW);
       return await other.deploy(NEW);
     });
-  }, 900_000);
+  }, timeout);
   afterAll(async () => {
     await access.close();
     await other.remove();
