@@ -64,7 +64,11 @@ export async function nspawnGuest(request: GuestRequest): Promise<Guest> {
       if (init === undefined) throw new Error(`${request.name} is off`);
       const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' };
       const options = { env, extendEnv: false, all: true, input: '' } as const;
-      return (await execa('nsenter', ['--all', `--target=${init}`, 'sh', '-c', script], options)).all.trim();
+      const entered = execa('nsenter', ['--all', `--target=${init}`, 'sh', '-c', script], options);
+      // A shutdown briefly stops all processes of the container. nsenter then stops itself, and nobody continues it.
+      // Its child is never reaped, so the container cannot end.
+      const continuing = setInterval(() => entered.kill('SIGCONT'), 1_000);
+      return (await entered.finally(() => clearInterval(continuing))).all.trim();
     },
     release: () => unmountRoot(home),
   };
