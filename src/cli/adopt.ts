@@ -19,6 +19,7 @@ import { giveShare } from './adopt/secrets.js';
 import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, runCommand, runOrFail } from './exit.js';
 import { rootRevocationRecipe } from './keys/recipes.js';
+import { voterCount } from './render/status-text.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
@@ -271,7 +272,7 @@ export function renderInspection(from: string, observed: ForeignCluster): string
 }
 
 function render({ cluster_id, leader, voters, took_ms }: Adopted): string {
-  return `cluster ${cluster_id} was imported in ${seconds(took_ms)}: ${leader ?? 'nobody'} is the leader of ${voters.length} voters`;
+  return `cluster ${cluster_id} was imported in ${seconds(took_ms)}: ${leader ?? 'nobody'} is the leader of ${voterCount(voters.length)}`;
 }
 
 function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): string {

@@ -11,6 +11,7 @@ import { deployCommand, QuorateError, seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
+import { voterCount } from './render/status-text.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */
@@ -59,7 +60,7 @@ function finishCommand(io: CommandIO): Command {
       kind: 'recover-finish',
       prepare: () => finishRecoveryJob,
       render: ({ leader, voters, recovery_ms }) =>
-        `${leader} is the leader of ${voters.length} voters, all verified, after ${seconds(recovery_ms)}`,
+        `${leader} is the leader of ${voterCount(voters.length)}, all verified, after ${seconds(recovery_ms)}`,
     }),
   );
 }

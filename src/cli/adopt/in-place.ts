@@ -24,6 +24,7 @@ import { type DayTwoCommand, type DayTwoOptions, deployed, renderSteps, runDayTw
 import { deployAsStep, type StepOptions } from '../deploy/phases.js';
 import { lockingReleases } from '../engine/lock.js';
 import { serversIn } from '../host-logins.js';
+import { voterCount } from '../render/status-text.js';
 import type { ShareInput } from '../unseal/read-share.js';
 import { confirmStops } from './confirm-stops.js';
 import { afterLeaving, afterLoss, afterTakeover } from './last-lines.js';
@@ -221,7 +222,7 @@ async function takeOver(run: Run, record: InPlaceRecord, { isOurs, isApproved }:
     const isStandby = spec.standby_of !== null && !hasLoss;
     if (isStandby && isApproved) await deploy(run);
     const lines = [
-      `\n${name} has cluster ${result.cluster_id}: ${result.leader} is the leader of ${result.voters.length} voters.`,
+      `\n${name} has cluster ${result.cluster_id}: ${result.leader} is the leader of ${voterCount(result.voters.length)}.`,
       ...(isStandby && !isApproved ? [`Record that in Terraform's state: npx quorate deploy ${name}`] : []),
       ...afterTakeover(name, record),
       ...afterLoss(name, cluster.lost),

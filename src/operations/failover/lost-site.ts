@@ -64,8 +64,12 @@ export function lossInWords({
   loss: { index, entries, completeAt },
 }: Pick<TakeoverRecord, 'node' | 'loss'>): string {
   const since = completeAt === null ? 'shortly before the other site stopped responding' : `after ${completeAt}`;
+  const lost =
+    entries === 0
+      ? 'No non-voter knows of a later entry, but'
+      : `At least ${entries} ${entries === 1 ? 'entry is' : 'entries are'} lost;`;
   return [
-    `${node} has the log up to entry ${index}. At least ${entries} ${entries === 1 ? 'entry is' : 'entries are'} lost; any write that was acknowledged ${since} may be missing.`,
+    `${node} has the log up to entry ${index}. ${lost} any write that was acknowledged ${since} may be missing.`,
     'Credentials that were issued in that time have no lease and never expire: look for database users, cloud keys and certificates of that time, and revoke them manually.',
     'Tokens that were revoked in that time are valid again.',
   ].join('\n');

@@ -67,6 +67,10 @@ describe('status on a terminal', () => {
     ]);
   });
 
+  test('a single voter is named in the singular', () => {
+    expect(renderStatus({ ...REPORT, voters: 1, quorum: 1 })).toContain('; 1 voter, quorum 1,');
+  });
+
   test('colours show the health of a node and do not move the columns', () => {
     const lines = renderStatus(REPORT, tagged).split('\n');
     expect(lines[4]).toBe('a-00000001  <green>active</>  voter  1.21.1   127.64.0.1  zone-1  0 behind');

@@ -42,6 +42,13 @@ test('the non-voter with the newest log goes on, and what any non-voter heard of
   );
 });
 
+test('a failover that knows of no lost entry still warns that writes may be missing', () => {
+  const observed = withReport(without(VOTERS, 'stopped'), 'fb-1', { appliedIndex: 510 });
+  expect(lossInWords(judge(observed, [], { 'fb-1': heard(510, 21) }))).toMatch(
+    /up to entry 510\. No non-voter knows of a later entry, but any write .* may be missing/,
+  );
+});
+
 test('a non-voter that has not passed the trust gate does not go on', () => {
   const observed = withReport(without(VOTERS, 'gone'), 'fb-1', { appliedIndex: 510, follows: false });
   expect(judge(observed).node).toBe('fa-1');
