@@ -22,7 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   { law: '7', mistake: 'lets new nodes vote before the hook', stages: without('runHook') },
   { law: '8', mistake: 'initializes any empty node', stages: before('initialize', initializeAnybody) },
   { law: '9', mistake: 'removes nodes that do not answer', stages: without('checkUnknown') },
-  { law: '10', mistake: 'does not check versions', stages: without('checkVersions') },
+  { law: '10', mistake: 'does not check versions', stages: without('checkChange', 'checkVersions') },
   { law: '10', mistake: 'joins an engine that led no copy of the data', stages: without('tryVersion') },
   { law: '11', mistake: 'writes settings that are in force already', stages: before('settle', settleEveryTime) },
   { law: '12', mistake: 'gives no reasons', stages: STAGES.map(mute) },
