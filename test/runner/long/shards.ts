@@ -82,7 +82,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
 };
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */
-const EXCLUSIVE = /\bqemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|packages\/readme)\b/;
+const EXCLUSIVE = / qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|packages\/readme|qemu\/reboot)\b/;
 
 /** One test file with its settings. */
 export interface Suite {
