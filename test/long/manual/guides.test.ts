@@ -226,7 +226,9 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
         stack(`${OPENBAO}, seal: Seal.static(), followers: { zones: ['dc-2'], count: 3 }`);
         await reader.type('npx quorate deploy prod');
         const { faults, voters } = await reader.loseSite('prod');
-        await reader.next(/up to entry \d+\..* may be missing.* has taken over the cluster of prod.* voters 3/);
+        await reader.next(
+          /up to entry \d+\. (At least [1-9]\d* entr|No non-voter knows of a later entry).* may be missing.* has taken over the cluster of prod.* voters 3/,
+        );
         for (const id of voters) await faults.start(id);
         await reader.next(/primary site of prod is active again/);
         await reader.type('npx quorate status prod', /prod: healthy.* follower/);
