@@ -4,7 +4,7 @@ import { Command } from 'commander';
 import { OpStateStore } from '../cluster/index.js';
 import { EngineClient } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import { archivedShares } from '../operations/adopt/archived-keys.js';
 import { wayToRoot } from '../operations/adopt/compatibility.js';
 import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
@@ -19,7 +19,6 @@ import { giveShare } from './adopt/secrets.js';
 import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { EXIT, runCommand, runOrFail } from './exit.js';
 import { rootRevocationRecipe } from './keys/recipes.js';
-import { voterCount } from './render/status-text.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
@@ -257,7 +256,7 @@ export function renderInspection(from: string, observed: ForeignCluster): string
     return found.length === 0 ? [] : ['', title, ...found.map(({ what }) => `  - ${what}`)];
   };
   return [
-    `${from}: version ${version}, sealed by ${seal.type}${seal.shares > 0 ? ` (${seal.threshold} of ${seal.shares} keys)` : ''}, storage ${storage}${nodes === null ? '' : `, ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`}`,
+    `${from}: version ${version}, sealed by ${seal.type}${seal.shares > 0 ? ` (${seal.threshold} of ${seal.shares} keys)` : ''}, storage ${storage}${nodes === null ? '' : `, ${counted(nodes, 'node')}`}`,
     `secrets engines: ${secrets_engines.join(', ')}`,
     `auth methods: ${auth_methods.join(', ')}; ${policies} policies`,
     ...listed('Before you take the snapshot:', 'before'),
@@ -272,7 +271,7 @@ export function renderInspection(from: string, observed: ForeignCluster): string
 }
 
 function render({ cluster_id, leader, voters, took_ms }: Adopted): string {
-  return `cluster ${cluster_id} was imported in ${seconds(took_ms)}: ${leader ?? 'nobody'} is the leader of ${voterCount(voters.length)}`;
+  return `cluster ${cluster_id} was imported in ${seconds(took_ms)}: ${leader ?? 'nobody'} is the leader of ${counted(voters.length, 'voter')}`;
 }
 
 function renderRestored(name: string, result: Adopted, hasPeerSeal: boolean): string {

@@ -1,11 +1,10 @@
 import { Command, Option } from 'commander';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import { type FailedOver, failoverJob } from '../operations/failover/to-standby.js';
 import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { back, toNonVoters } from './failover-non-voters.js';
-import { voterCount } from './render/status-text.js';
 import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
 
 interface Options extends DayTwoOptions {
@@ -75,7 +74,7 @@ function toStandby(
 
 function render({ from, to, snapshot, leader, voters, rpo_seconds, rto_ms }: FailedOver): string {
   return [
-    `${to} has taken over the cluster of ${from}: ${leader ?? 'nobody'} is the leader of ${voterCount(voters.length)} after ${seconds(rto_ms)}`,
+    `${to} has taken over the cluster of ${from}: ${leader ?? 'nobody'} is the leader of ${counted(voters.length, 'voter')} after ${seconds(rto_ms)}`,
     `restored from ${snapshot}: writes of the last ${rpo_seconds} s before the failover are lost`,
   ].join('\n');
 }

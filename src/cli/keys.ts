@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import { type KeysReport, readKeys } from '../operations/keys/report.js';
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
@@ -122,7 +122,8 @@ function sshCommand(io: CommandIO): Command {
     runDayTwo(io, name, options, {
       kind: 'keys-ssh',
       prepare: (environment) => operatorKeyJob(environment),
-      render: ({ machines, public_key }) => `${machines.length} machines accept only this key: ${public_key}`,
+      render: ({ machines, public_key }) =>
+        `${counted(machines.length, 'machine accepts', 'machines accept')} only this key: ${public_key}`,
     }),
   );
 }

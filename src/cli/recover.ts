@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { type CommandIO, interruptible, processIO } from '../lib/index.js';
+import { type CommandIO, counted, interruptible, processIO } from '../lib/index.js';
 import { readCluster } from '../operations/job/run.js';
 import { earlierNodesJob } from '../operations/recover/earlier-nodes.js';
 import { finishRecoveryJob } from '../operations/recover/finish.js';
@@ -11,7 +11,6 @@ import { deployCommand, QuorateError, seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
-import { voterCount } from './render/status-text.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */
@@ -60,7 +59,7 @@ function finishCommand(io: CommandIO): Command {
       kind: 'recover-finish',
       prepare: () => finishRecoveryJob,
       render: ({ leader, voters, recovery_ms }) =>
-        `${leader} is the leader of ${voterCount(voters.length)}, all verified, after ${seconds(recovery_ms)}`,
+        `${leader} is the leader of ${counted(voters.length, 'voter')}, all verified, after ${seconds(recovery_ms)}`,
     }),
   );
 }

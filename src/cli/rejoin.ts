@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import { joinJob, type RejoinedMember, rejoinJob } from '../operations/members/rejoin.js';
 import { removeJob } from '../operations/members/remove.js';
 import { stepDownJob } from '../operations/members/step-down.js';
@@ -27,7 +27,7 @@ function memberCommand(
     runDayTwo(io, name, options, {
       kind,
       prepare: () => job(node),
-      render: ({ voters }) => `${node} is a member: ${voters.length} voters (${voters.join(', ')})`,
+      render: ({ voters }) => `${node} is a member: ${counted(voters.length, 'voter')} (${voters.join(', ')})`,
     }),
   );
 }
@@ -60,7 +60,7 @@ export function removeCommand(io: CommandIO = processIO): Command {
         kind: 'remove',
         prepare: () => removeJob(node, options.lost),
         render: ({ removed, voters, quorum, tolerance }) =>
-          `${removed} is no longer a member: ${voters.length} voters, quorum ${quorum}, tolerance ${tolerance}`,
+          `${removed} is no longer a member: ${counted(voters.length, 'voter')}, quorum ${quorum}, tolerance ${tolerance}`,
       }),
   );
 }

@@ -1,12 +1,11 @@
 import { type Command, Option } from 'commander';
 import { externalLines } from '../cluster/index.js';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import type { Restored } from '../operations/restore/report.js';
 import { restoreJob } from '../operations/restore/restore.js';
 import { seconds } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand, runOrFail } from './exit.js';
-import { voterCount } from './render/status-text.js';
 import type { FromKitsOptions } from './restore/from-kits.js';
 
 type Options = Omit<FromKitsOptions, 'kit' | 'snapshot'> & Partial<FromKitsOptions>;
@@ -59,7 +58,7 @@ function renderRestored(
       ? [`shares, tokens and policies are those that cluster ${cluster_id} had at that time; newer ones are invalid`]
       : [`to undo: quorate restore ${name} --snapshot ${safety_snapshot}`];
   return [
-    `restored ${snapshot}: ${leader} is the leader of ${voterCount(voters.length)}, all verified, after ${seconds(recovery_ms)}`,
+    `restored ${snapshot}: ${leader} is the leader of ${counted(voters.length, 'voter')}, all verified, after ${seconds(recovery_ms)}`,
     `lost: ${lost.text}`,
     ...externalLines(external),
     ...back,

@@ -13,6 +13,7 @@ export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';
 export { runWithCodeCache } from './code-cache.js';
 export { privateCaFix, proxyConnector, proxyOptions } from './company-network.js';
+export { counted } from './counted.js';
 export { textOf } from './decode-text.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';

@@ -1,3 +1,4 @@
+import { counted } from '../lib/index.js';
 import { seconds as inSeconds } from '../schema/index.js';
 import { quorumOf } from './membership.js';
 import { isReturn } from './rollout-report.js';
@@ -45,7 +46,7 @@ function done(report: RolloutReport): string {
     case 'repair':
       return `repaired ${nameOf(after)}`;
     case 'scale':
-      return `scaled ${nameOf(after)} from ${before.nodes.length} to ${count(after.nodes.length, 'node')}`;
+      return `scaled ${nameOf(after)} from ${before.nodes.length} to ${counted(after.nodes.length, 'node')}`;
   }
 }
 
@@ -68,18 +69,16 @@ function requestsOf({ requests }: RolloutReport): string[] {
 }
 
 function replacedOf({ kind, replaced }: RolloutReport): string[] {
-  return kind === 'scale' ? [] : [`${count(replaced, 'machine')} replaced`];
+  return kind === 'scale' ? [] : [`${counted(replaced, 'machine')} replaced`];
 }
 
 function measuredOf({ canary, kept_canary: kept }: RolloutReport): string[] {
   if (canary === null) return [];
   if (canary.gap === null) return ['write gap not measured'];
   const [lost, unproven] = [canary.lost + (kept?.lost ?? 0), canary.unproven + (kept?.unproven ?? 0)];
-  const figures = [`write gap ${seconds(canary.gap.ms)}`, `${count(lost, 'acknowledged write')} lost`];
+  const figures = [`write gap ${seconds(canary.gap.ms)}`, `${counted(lost, 'acknowledged write')} lost`];
   return unproven === 0 ? figures : [...figures, `${unproven} not verified`];
 }
 
 /** Milliseconds as seconds with two decimals. */
 export const seconds = (ms: number): string => inSeconds(ms, 2);
-
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

@@ -2,7 +2,7 @@ import { type ClusterSpec, type InPlaceRecord, OpStateStore, readSpec } from '..
 import { SealedStore } from '../../custody/index.js';
 import { HostShell } from '../../drivers/index.js';
 import { assertOwnStore, type Environment, environmentOf, findProjectDir } from '../../environment/index.js';
-import { type CommandIO, interruptible, isCi } from '../../lib/index.js';
+import { type CommandIO, counted, interruptible, isCi } from '../../lib/index.js';
 import { type Dependent, describeDependent, stops } from '../../operations/adopt/dependents/dependent.js';
 import { handOverJob } from '../../operations/adopt/hand-over.js';
 import { handBackJob } from '../../operations/adopt/in-place/hand-back.js';
@@ -24,7 +24,6 @@ import { type DayTwoCommand, type DayTwoOptions, deployed, renderSteps, runDayTw
 import { deployAsStep, type StepOptions } from '../deploy/phases.js';
 import { lockingReleases } from '../engine/lock.js';
 import { serversIn } from '../host-logins.js';
-import { voterCount } from '../render/status-text.js';
 import type { ShareInput } from '../unseal/read-share.js';
 import { confirmStops } from './confirm-stops.js';
 import { afterLeaving, afterLoss, afterTakeover } from './last-lines.js';
@@ -222,7 +221,7 @@ async function takeOver(run: Run, record: InPlaceRecord, { isOurs, isApproved }:
     const isStandby = spec.standby_of !== null && !hasLoss;
     if (isStandby && isApproved) await deploy(run);
     const lines = [
-      `\n${name} has cluster ${result.cluster_id}: ${result.leader} is the leader of ${voterCount(result.voters.length)}.`,
+      `\n${name} has cluster ${result.cluster_id}: ${result.leader} is the leader of ${counted(result.voters.length, 'voter')}.`,
       ...(isStandby && !isApproved ? [`Record that in Terraform's state: npx quorate deploy ${name}`] : []),
       ...afterTakeover(name, record),
       ...afterLoss(name, cluster.lost),

@@ -1,6 +1,6 @@
 import { type ClusterSpec, readPlanContext } from '../../cluster/index.js';
 import { type Environment, publishAuthorities } from '../../environment/index.js';
-import { type CommandIO, interruptible } from '../../lib/index.js';
+import { type CommandIO, counted, interruptible } from '../../lib/index.js';
 import type { WantedShares } from '../../operations/adopt/from-snapshot.js';
 import type { FoundNode } from '../../operations/adopt/lost-store/nodes.js';
 import { rebuildSteps } from '../../operations/adopt/lost-store/rebuild.js';
@@ -8,7 +8,6 @@ import { recoveredSpec } from '../../operations/adopt/lost-store/spec.js';
 import { type ForeseenStep, runOperation } from '../../operations/job/run.js';
 import { describeStep } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
-import { voterCount } from '../render/status-text.js';
 import type { ShareInput } from '../unseal/read-share.js';
 import { readSnapshotShares, sortShares } from '../unseal/snapshot-shares.js';
 
@@ -43,7 +42,7 @@ export async function rebuildStore(run: Run, configuration: unknown, nodes: read
   const result = { cluster_id: observed.cluster?.clusterId ?? '', leader, voters, ca_file: ca };
   const trusting = spec.client_tls || spec.names_certificate ? 'Prometheus (clients keep their CA)' : 'all clients';
   const lines = [
-    `\nThe store of ${name} is rebuilt: ${leader} is the leader of ${voterCount(voters.length)}. Next:`,
+    `\nThe store of ${name} is rebuilt: ${leader} is the leader of ${counted(voters.length, 'voter')}. Next:`,
     `  give ${ca}, with the old and the new CA, to ${trusting}`,
     `  npx quorate certs rollover ${name}            # switches to the new CA; until then no node can be replaced`,
     `  npx quorate deploy ${name} --rebuild-state    # without the flag if Terraform's state has survived`,

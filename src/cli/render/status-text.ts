@@ -1,5 +1,5 @@
 import { UNCHECKED } from '../../cluster/index.js';
-import { wrap } from '../../lib/index.js';
+import { counted, wrap } from '../../lib/index.js';
 import { isOverdue } from '../../operations/status/last-check.js';
 import type { Status } from '../../operations/status/status.js';
 import {
@@ -61,15 +61,10 @@ function headline(report: StatusReport, paint: Paint): string[] {
   const what = engine ? `${engine.name} ${engine.version}` : 'no engine';
   return [
     `${environment}: ${state}, ${what}, seal ${seal?.type ?? 'none'}, cluster ${report.cluster_id ?? 'not initialized'}`,
-    `leader ${leader ?? (isLeaderUnknown(report) ? 'unknown' : 'none')}; ${voterCount(voters)}, quorum ${quorum}, tolerance ${failure_tolerance}${isLowerBound ? ' without the unknown voters' : ''}`,
+    `leader ${leader ?? (isLeaderUnknown(report) ? 'unknown' : 'none')}; ${counted(voters, 'voter')}, quorum ${quorum}, tolerance ${failure_tolerance}${isLowerBound ? ' without the unknown voters' : ''}`,
     ...releaseLine(report, paint),
     ...pauseLine(environment, paused, paint),
   ];
-}
-
-/** Such as `1 voter` or `3 voters`. */
-export function voterCount(count: number): string {
-  return `${count} ${count === 1 ? 'voter' : 'voters'}`;
 }
 
 /** Says nothing of a release that is safe. */

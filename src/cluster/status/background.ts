@@ -1,3 +1,4 @@
+import { counted } from '../../lib/index.js';
 import { type BackgroundFailure, type EngineRelease, NO_CRL, type Problem } from '../../schema/index.js';
 import { engineCommand } from '../mounts.js';
 import { leaderOf, type Observation } from '../observe/observe.js';
@@ -22,20 +23,19 @@ function problemOf(
   engine: EngineRelease['name'],
   environment: string,
 ): Problem {
-  const some = (noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
   const command = (verb: string, path: string, ...rest: string[]) => engineCommand(engine, verb, path, ...rest);
   const logs = `\`quorate logs ${environment}\``;
   switch (kind) {
     case 'revocation':
       return {
         code: 'QRT-REVOCATION-FAILING',
-        message: `${some('lease')} of ${mount} cannot be revoked, so the credentials may still work: ${error}`,
+        message: `${counted(count, 'lease')} of ${mount} cannot be revoked, so the credentials may still work: ${error}`,
         fix: `Fix the cause. The engine gives up after six attempts: then run ${command('read', 'sys/leases', 'type=irrevocable')}, and ${command('lease', 'revoke', '-sync', 'ID')} for each lease.`,
       };
     case 'rotation':
       return {
         code: 'QRT-ROTATION-FAILING',
-        message: `the rotation of ${some('static role')} of ${mount} fails: ${error}`,
+        message: `the rotation of ${counted(count, 'static role')} of ${mount} fails: ${error}`,
         fix: `Fix the cause; the engine keeps trying. ${logs} shows every attempt.`,
       };
     case 'crl':

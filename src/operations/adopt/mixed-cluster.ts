@@ -9,7 +9,7 @@ import {
   toleranceOf,
 } from '../../cluster/index.js';
 import { EngineClient, EngineError, EngineUnreachable, type Health } from '../../engine/index.js';
-import { waitUntil } from '../../lib/index.js';
+import { counted, waitUntil } from '../../lib/index.js';
 import { hasPortBlock, ipOf, QuorateError } from '../../schema/index.js';
 import type { OldServer } from './in-place/old-server.js';
 import type { InPlaceServers } from './in-place/servers.js';
@@ -188,7 +188,6 @@ export function votesAfter(
   const now = members.filter(({ voter }) => voter).map(({ id }) => id);
   const ids = [...new Set([...now, ...joined])].filter((id) => !left.includes(id));
   const voters = ids.length;
-  const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
   const servers = hosts && ids.map((id) => hosts[id] ?? id);
   const where = servers ? ` on ${counted(new Set(servers).size, 'server')}` : '';
   const tolerance = servers ? toleranceInHosts(voters, servers) : toleranceOf(voters, voters);

@@ -1,3 +1,4 @@
+import { counted } from '../../lib/index.js';
 import { type CheckKind, some } from '../../sandbox/index.js';
 import { seconds, sizeIn } from '../../schema/index.js';
 import type { Document, Item, Section } from './document.js';
@@ -57,10 +58,6 @@ function headline({ verdict, from, to, breaks, differences, untried, coverage, s
   ].join('. ');
 }
 
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 /** Which cluster a snapshot is of, when it was taken, and its size. */
 export function snapshotLine(
   cluster: RehearsalReport['cluster'] | null,
@@ -74,7 +71,7 @@ export function snapshotLine(
 export function triedLine({ tried }: Coverage): string {
   const counts = Object.entries(KINDS).flatMap(([kind, [one, many]]) => {
     const count = tried[kind as CheckKind];
-    return count ? `${count} ${count === 1 ? one : many}` : [];
+    return count ? counted(count, one, many) : [];
   });
   return `Tried: ${counts.join(', ') || 'nothing'}.`;
 }

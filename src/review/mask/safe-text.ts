@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { counted as countedText } from '../../lib/index.js';
 
 /**
  * Text that may be shown to anybody.
@@ -24,8 +25,8 @@ export function joined(parts: readonly SafeText[], separator: string): SafeText 
 }
 
 /** "1 machine", "3 machines". */
-export function counted(count: number, singular: string, plural = `${singular}s`): SafeText {
-  return `${count} ${count === 1 ? singular : plural}` as SafeText;
+export function counted(count: number, singular: string, plural?: string): SafeText {
+  return countedText(count, singular, plural) as SafeText;
 }
 
 /** A list for people: the first few, and how many more there are. */
