@@ -180,3 +180,8 @@ export function isSecretOption(item: unknown): boolean {
 export function isPlainParameter(type: string, values: unknown): boolean {
   return type === 'aws_ssm_parameter' && isRecord(values) && values['type'] !== 'SecureString';
 }
+
+/** True for the resource that `checkIssuerBefore` declares. */
+export function isIssuerCheck(type: string, values: unknown): boolean {
+  return type === 'vault_generic_endpoint' && stringField(values, 'path') === 'auth/issuer-check/config';
+}

@@ -1,9 +1,10 @@
 import { decoded, parseEmbedded } from '../../value/embedded.js';
-import { field, isRecord } from '../../value/json.js';
+import { field, isRecord, stringField } from '../../value/json.js';
 import type { Mark } from '../../value/marks.js';
 import { assignedSecrets } from '../assignments.js';
 import {
   holdsSecret,
+  isIssuerCheck,
   isPlainParameter,
   isReference,
   isSecretOption,
@@ -27,10 +28,18 @@ export function harvestMarked(type: string, values: unknown, marks: Mark, into: 
     return;
   }
   for (const key of Object.keys(marks)) {
+    if (key === 'data_json' && checksOnlyIssuer(type, values)) continue;
     const hidden = marks[key] === true ? hiddenInCopy(values, key, marks) : undefined;
     if (hidden === undefined) into.addMarked(field(values, key), marks[key]);
     else into.add(hidden);
   }
+}
+
+/** The provider marks all that is written, but a reviewer has to see the issuer and its CA in the login that trusts them. */
+function checksOnlyIssuer(type: string, values: unknown): boolean {
+  if (!isIssuerCheck(type, values)) return false;
+  const written = parseEmbedded(stringField(values, 'data_json') ?? '');
+  return isRecord(written) && Object.keys(written).every((key) => /^oidc_discovery_(?:url|ca_pem)$/.test(key));
 }
 
 /** Collects secrets from attributes that hold one by type or by name, whether or not the provider marked them. */

@@ -1,7 +1,9 @@
 // Who gets more access through resources of the provider `vault`. Its auth methods share their attribute names.
+
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
+import { isIssuerCheck } from '../../mask/sensitive-attributes.js';
 import { textsIn } from '../../semantic/iam/grants.js';
 import { field, isRecord, isUnset, stringField } from '../../value/json.js';
 import { markOf } from '../../value/marks.js';
@@ -43,8 +45,8 @@ const shown = (texts: readonly string[], masker: Masker) =>
 
 function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Draft[] {
   const path = stringField(after, 'path') ?? '';
-  // See `checkIssuerBefore`. The provider marks what is written as sensitive.
-  if (raw.type === 'vault_generic_endpoint' && path === 'auth/issuer-check/config')
+  // The provider marks what is written as sensitive.
+  if (isIssuerCheck(raw.type, after))
     return [{ code: 'QRV-VALUE-UNKNOWN', title: say`a login trusts a new issuer or CA: check its oidc_discovery_url` }];
   if (/^vault_generic_(?:endpoint|secret)$/.test(raw.type) && /^\/?(?:sys|auth|identity)\//.test(path))
     return [{ code: 'QRV-VALUE-UNKNOWN', title: say`cannot tell what a direct write to ${masker.text(path)} allows` }];

@@ -110,6 +110,23 @@ it('a new administrator whose user has other values than the construct gives it 
   expect(found(entity, user)).toEqual(['QRV-IAM-ATTACHED', 'QRV-VALUE-UNKNOWN']);
 });
 
+describe('the review of a login whose issuer is checked first', () => {
+  const issuer = 'https://login.example.com/realms/staff';
+  const printed = (written: object, path = 'auth/issuer-check/config') => {
+    const after = { path, data_json: JSON.stringify({ oidc_discovery_url: issuer, ...written }) };
+    const check = create('vault_generic_endpoint.a_issuer', after, { afterSensitive: { data_json: true } });
+    const login = create('vault_jwt_auth_backend.a', { oidc_discovery_url: issuer });
+    return render(reviewSynthetic([check, login]), 'terminal');
+  };
+
+  it('shows the issuer', async () => expect(await printed({})).toContain(`oidc_discovery_url: "${issuer}"`));
+
+  it('masks it if the check writes anything else, or to another path', async () => {
+    expect(await printed({ other: 'value' })).toContain('oidc_discovery_url: "(masked)"');
+    expect(await printed({}, 'auth/other/config')).toContain('oidc_discovery_url: "(masked)"');
+  });
+});
+
 describe('a new role', () => {
   const policy = create('vault_policy.app', { name: 'app', policy: 'path "kv/app/*" { capabilities = ["read"] }' });
   const role = (more: object) =>
