@@ -58,7 +58,10 @@ ${openPorts(one)}
 ip route del ${one.address}; ip address del ${stranger}/32 dev eth0`;
     expect(numbers(await team.run(team.jump, asStranger))).toEqual([22]);
 
-    const audited = await team.onAll('cat /var/lib/quorate-services/*/home/logs/audit.log; true');
+    // The whole log is too large for a virtual machine's serial line.
+    const audited = await team.onAll(
+      `grep -oh '"remote_address":"[^"]*"' /var/lib/quorate-services/*/home/logs/audit.log | sort -u`,
+    );
     expect(audited.join()).toContain(`"remote_address":"${team.rig.operator}"`);
   });
 

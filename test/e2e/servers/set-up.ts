@@ -12,17 +12,19 @@ const SSH = '-o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=
 /** What the three commands have left on the operations host and the backup server, and a second operator. */
 export function setUp(scenario: Scenario): void {
   test('the three commands leave only what people must do', async () => {
-    const { team, backup, webhook, printed } = scenario;
-    const status = async () => JSON.parse(await team.succeeds(team.lab, 'status', '--json'));
+    const { team, backup, webhook, printed, timeout } = scenario;
     expect(printed.match(/QRV-ACCESS-GRANTED/g)).toHaveLength(3);
     expect(printed).toMatch(/the copy was restored.*What is left for people/s);
     expect(webhook.posts).toMatchObject([{ event: 'test' }]);
     expect(await team.run(backup, `find ${COPIES} -type f`)).toContain('.snap');
     expect(readdirSync(join(team.lab.dir, 'shares'), { recursive: true }).join()).toMatch(/seal-share-1-.*\/share-1-/);
-    await expect.poll(async () => (await status()).service?.by, { timeout: 60_000 }).toMatch(`${SERVICE}@`);
+    await expect
+      .poll(async () => JSON.parse(await team.succeeds(team.lab, 'status', '--json')), { timeout: timeout / 20 })
+      .toMatchObject({
+        service: { by: expect.stringContaining(`${SERVICE}@`) },
+        recovery: { risks: [{ id: 'single-holder' }, { message: 'shares not verified' }] },
+      });
     expect(webhook.pings).toBeGreaterThan(0);
-    const { recovery } = await status();
-    expect(recovery.risks).toMatchObject([{ id: 'single-holder' }, { message: 'shares not verified' }]);
     expect(await team.run(team.jump, `grep -rl users/alice ${SHARED}`)).toContain('/state/prod-config/');
     expect(printed).not.toContain(URL_SECRET);
   });
