@@ -30,6 +30,7 @@ export {
   sealableNamespaces,
   sealedNamespaces,
 } from './namespaces.js';
+export { CUT_OFF_CODE } from './node-faults.js';
 export { readPublishedUrls } from './node-urls/check.js';
 export { destroyedUrlProblems, endpointUrl, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
 export type { PublishedUrls } from './node-urls/read.js';

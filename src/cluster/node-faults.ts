@@ -12,6 +12,9 @@ import type { PlanProblem } from './model/index.js';
 /** With these a node has no newer data than when they began, and takes part in no write. */
 const WITHOUT_LOG: readonly FaultKind[] = ['log', 'disk'];
 
+/** Health code of a standby without a leader: it was cut off, or does not know the newly elected leader yet. */
+export const CUT_OFF_CODE = 474;
+
 /** Whether the node stands still, although its engine may say that it is a standby. */
 export function standsStill({ faults }: { readonly faults: readonly NodeFault[] }): boolean {
   return faults.some(({ kind }) => WITHOUT_LOG.includes(kind));

@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   type ClusterAccess,
   type ClusterSpec,
+  CUT_OFF_CODE,
   type MachineView,
   membersOf,
   type OperationState,
@@ -13,8 +14,6 @@ import { Throttle } from './throttle.js';
 const INTERVAL_MS = 200;
 /** While leadership moves, health requests hang for half a second: with a shorter deadline a live node seems silent. */
 const HEALTH_MS = 2_000;
-/** Health code of a standby without a leader: it was cut off, or does not know the newly elected leader yet. */
-const CUT_OFF = 474;
 
 interface CheckInput {
   readonly machine: MachineView;
@@ -83,7 +82,7 @@ export class MembershipWatch {
       return {
         machine,
         active: code === 200,
-        live: code === CUT_OFF ? null : SERVING_CODES.has(code),
+        live: code === CUT_OFF_CODE ? null : SERVING_CODES.has(code),
         version: body?.version ?? null,
       };
     } catch (error) {

@@ -50,7 +50,8 @@ export const endOutage: Stage = (ctx) => {
     until: 'leader',
     nodes: [],
     reason: `no node is active: ${describe(observed.nodes)}`,
-    patience,
+    // The standbys of a deadlocked leader look cut off, which is otherwise reported before `wakeLeader` has its turn.
+    patience: memberHangs(ctx) ? Math.max(patience, ctx.desired.timing.hang) : patience,
     late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, fix),
   });
 };

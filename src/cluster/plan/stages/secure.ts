@@ -5,6 +5,7 @@ import { isProvenDead } from '../node-state.js';
 import { leaderProblem } from '../unanswered.js';
 import { joinStep } from './join.js';
 import { isReadyToJoin } from './non-member.js';
+import { wakeActiveNode } from './wake.js';
 
 /** Sets the new cluster up so that operators can log in to it; empty nodes join meanwhile. */
 export const secure: Stage = (ctx) => {
@@ -21,7 +22,7 @@ export const secure: Stage = (ctx) => {
       .map((id) => ({ ...joinStep(ctx, id, active), parallel: 'found' }));
     return { kind: 'steps', steps: [first, ...joins] };
   }
-  return cluster.membership === null ? unreadable(ctx) : null;
+  return cluster.membership === null ? (wakeActiveNode(ctx) ?? unreadable(ctx)) : null;
 };
 
 /**

@@ -1,15 +1,15 @@
 import type { FaultKind } from '../../../schema/index.js';
 import { hasLeft, type ObservedNode } from '../../model/index.js';
-import { faultProblem } from '../../node-faults.js';
+import { CUT_OFF_CODE, faultProblem } from '../../node-faults.js';
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, step, together, waitedFor, waitFor } from '../decision.js';
 import { loadTime } from '../gate.js';
 import { isServing } from '../node-state.js';
 
 /**
- * Restarts a leader that hangs. An engine can lock itself up when it gives up leadership: it answers nothing but goes
- * on leading raft, so that no other node is elected (docs/engine-notes.md). It is restarted only if a standby answers,
- * which shows that not the whole computer is slow, and only once per operation, like any start.
+ * Restarts a leader that hangs. A deadlocked engine answers nothing but remains the Raft leader, so that no other node
+ * is elected (docs/engine-notes.md). It is restarted only if a standby answers, which shows that not the whole computer
+ * is slow, and only once per operation, like any start.
  */
 export function wakeLeader(ctx: PlanContext): Decision | null {
   const { custody, nodes } = ctx.observed;
@@ -17,9 +17,25 @@ export function wakeLeader(ctx: PlanContext): Decision | null {
   // The engine of a node that has left is not asked, so it only seems to hang.
   const hanging = nodes.find((node) => isUntriedHang(ctx, node) && !hasLeft(ctx.opState, node.id));
   const clusterId = 'clusterId' in custody ? custody.clusterId : '';
-  if (hanging === undefined || !nodes.some((node) => isServing(node, clusterId))) return null;
+  if (hanging === undefined || !nodes.some((node) => isServing(node, clusterId) || missesLeader(node))) return null;
   const reason = `${hanging.id} does not answer, and no other node becomes the leader`;
   return step('initialize', { type: 'wake', node: hanging.id, ifHung: true }, reason);
+}
+
+/**
+ * Restarts a deadlocked leader that still passes its health checks, which need no storage. A failed login alone may be
+ * due to this host's network, so the standbys have to miss the leader too.
+ */
+export function wakeActiveNode(ctx: PlanContext): Decision | null {
+  const { cluster, nodes } = ctx.observed;
+  if (cluster?.loginFailure?.kind !== 'failed') return null;
+  const { active, clusterId } = cluster;
+  if (waitedFor(ctx, 'leader', [active]) < ctx.desired.timing.hang) return null;
+  if (recordOf(ctx, active).startAskedAt !== null) return null;
+  const others = nodes.filter(({ id }) => id !== active);
+  if (!others.some(missesLeader) || others.some((node) => isServing(node, clusterId))) return null;
+  const reason = `${active} is active, but answers neither a login nor its standbys`;
+  return step('preflight', { type: 'wake', node: active, ifHung: true }, reason);
 }
 
 /** Restarts a member that hangs after another node was elected: otherwise it would stay a voter that never votes. */
@@ -100,6 +116,10 @@ export function isDamaged(ctx: PlanContext, id: string): boolean {
 export function memberHangs(ctx: PlanContext): boolean {
   const { opState, observed } = ctx;
   return observed.nodes.some((node) => hangs(ctx, node) && opState.lastServers.some(({ id }) => id === node.id));
+}
+
+function missesLeader({ report }: ObservedNode): boolean {
+  return report?.healthCode === CUT_OFF_CODE;
 }
 
 function isUntriedHang(ctx: PlanContext, node: ObservedNode): boolean {

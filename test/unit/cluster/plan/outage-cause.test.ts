@@ -59,6 +59,38 @@ test('a silent leader of a slow cluster gets more time before it is restarted', 
   expect(decided(desired(IDS, SLOW), leaderless(61_000, SILENT))).toBe('wake a-1 ifHung');
 });
 
+test('a silent leader is restarted when its standbys answer that they miss it', () => {
+  const faults = [{ kind: 'leader', since: '', reason: 'no leader answers it' }] as const;
+  const missed = (waited: number) => withReport(leaderless(waited, { healthCode: 474, faults }), 'c-1', SILENT);
+  expect(decided(desired(IDS), missed(16_000))).toBe('wait leader');
+  expect(decided(desired(IDS), missed(21_000))).toBe('wake c-1 ifHung');
+});
+
+test('an active node that answers no login is restarted once, and only if its standbys miss it too', () => {
+  const unreadable = (waited: number, kind: 'failed' | 'forbidden', codes: readonly number[]): Observed => {
+    const { cluster, opState } = running(IDS);
+    const observed = codes.reduce(
+      (before, healthCode, index) => withReport(before, `${'bc'[index]}-1`, { healthCode }),
+      running(IDS),
+    );
+    return {
+      ...observed,
+      cluster: cluster && { ...cluster, membership: null, loginFailure: { role: 'operator', kind, reason: '' } },
+      opState: { ...opState, waiting: { key: 'leader a-1', since: NOW - waited } },
+    };
+  };
+  const deadlocked = unreadable(21_000, 'failed', [474, 474]);
+  expect(decided(desired(IDS), deadlocked)).toBe('wake a-1 ifHung');
+  for (const spared of [
+    started(deadlocked, 'a-1'),
+    unreadable(19_000, 'failed', [474, 474]),
+    unreadable(21_000, 'forbidden', [474, 474]),
+    unreadable(21_000, 'failed', [474, 429]),
+    unreadable(21_000, 'failed', [503, 503]),
+  ])
+    expect(decided(desired(IDS), spared)).toBe('wait leader a-1');
+});
+
 test('a firewall is named once when the voters run and find no leader', () => {
   const faults = [{ kind: 'leader', since: '', reason: '' }] as const;
   expect(fixFor(leaderless(16_000, { healthCode: 429, faults })).match(/on port 8201: a firewall/g)).toHaveLength(1);
