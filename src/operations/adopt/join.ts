@@ -4,6 +4,7 @@ import { QuorateError } from '../../schema/index.js';
 import { who } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { assertFits, identify, opensAnywhere } from './compatibility.js';
+import { configureAutopilot } from './configure-autopilot.js';
 import { assertWaits } from './from-snapshot.js';
 import { messagesOf } from './keys.js';
 import { type AdoptionContext, bringIn, giveVotes, type RunContext, votesLast } from './members.js';
@@ -179,7 +180,7 @@ export function addingAudit({ cluster, joining }: AdoptionContext): JobStep {
 /** Removes what {@link joinOutsideJob} has set on the foreign cluster itself. */
 export async function restoreSettings(ctx: RunContext, { cluster, joining }: AdoptionContext): Promise<void> {
   const { engine } = await cluster.observe(ctx, joining);
-  await engine.autopilot.configure({ server_stabilization_time: joining.stabilization });
+  await configureAutopilot(engine, { server_stabilization_time: joining.stabilization });
   if ((await engine.audit.list())[`${BRIDGE}/`]) await engine.audit.disable(BRIDGE);
 }
 

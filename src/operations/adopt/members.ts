@@ -13,6 +13,7 @@ import { EngineError, EngineUnreachable, engineCapabilities } from '../../engine
 import { waitUntil } from '../../lib/index.js';
 import { type JoinRequest, nodeAt, QuorateError, reasonOf } from '../../schema/index.js';
 import type { JobStep } from '../job/job.js';
+import { configureAutopilot } from './configure-autopilot.js';
 import type { ClusterAddress, MixedCluster, MixedView } from './mixed-cluster.js';
 
 export type RunContext = Parameters<JobStep['run']>[0];
@@ -124,7 +125,7 @@ function joinTarget(cluster: MixedCluster, view: MixedView, node: string): Pick<
 async function held(ctx: RunContext, adoption: AdoptionContext): Promise<MixedView> {
   const view = await ledFor(ctx, adoption, LEAST_LEADING_MS);
   const seconds = Math.min(LONGEST_HOLD_S, Math.floor(view.ledFor / 1000) - HOLD_MARGIN_S);
-  await view.engine.autopilot.configure({ server_stabilization_time: `${seconds}s` });
+  await configureAutopilot(view.engine, { server_stabilization_time: `${seconds}s` });
   return view;
 }
 
@@ -174,7 +175,7 @@ async function prove(ctx: RunContext, adoption: AdoptionContext, node: string): 
 export async function giveVotes(ctx: RunContext, adoption: AdoptionContext, nodes: readonly string[]): Promise<void> {
   const { engine, members } = await adoption.cluster.observe(ctx, adoption.joining);
   if (!votesLast(ctx)) {
-    await engine.autopilot.configure({ server_stabilization_time: adoption.joining.stabilization });
+    await configureAutopilot(engine, { server_stabilization_time: adoption.joining.stabilization });
     return await awaitVotes(ctx, adoption, nodes);
   }
   // One at a time: OpenBao can lose one of two promotions that are in progress at the same time.

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { EngineClient } from '../../../src/engine/index.js';
+import { configureAutopilot } from '../../../src/operations/adopt/configure-autopilot.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
@@ -59,9 +60,15 @@ describe('a Vault leader that deadlocks when its autopilot is configured', { tim
     expect(await lab.status()).toMatchObject({ healthy: true });
   });
 
-  test('is restarted by a deploy after a step-down has silenced it', async ({ annotate }) => {
+  test('is explained by an adoption, and restarted by a deploy after a step-down has silenced it', async ({
+    annotate,
+  }) => {
     const { id, address, admin, writes } = await deadlockedLeader();
     await annotate(`deadlocked after ${writes} writes`);
+    await expect(configureAutopilot(admin, { server_stabilization_time: '10s' })).rejects.toMatchObject({
+      code: 'QRT-ADOPT',
+      fix: expect.stringContaining('SIGKILL'),
+    });
     await admin.stepDown({ onlySelf: true });
     await until(
       'it answers no health check',

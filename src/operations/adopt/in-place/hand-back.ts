@@ -11,6 +11,7 @@ import { policyDocuments, renewedBy } from '../../../custody/index.js';
 import { AUDIT_DEVICE, EngineUnreachable, engineCapabilities } from '../../../engine/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, RENEWAL_MOUNT } from '../../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../../job/job.js';
+import { configureAutopilot } from '../configure-autopilot.js';
 import {
   addingAudit,
   joiningRecord,
@@ -145,7 +146,7 @@ async function release(ctx: RunContext, adoption: AdoptionContext, inPlace: InPl
     if (own.includes(name) || renewedBy(name)) await engine.policies.remove(name);
   if (engineCapabilities(spec.engine).auditByApi) await engine.audit.disable(AUDIT_DEVICE.path);
   await restoreSettings(ctx, adoption);
-  await engine.autopilot.configure(inPlace.autopilot);
+  await configureAutopilot(engine, inPlace.autopilot);
   const declaredLost = adoption.cluster.lost.map(({ node }) => node);
   const reason = 'the cluster returned to its old installation';
   if (await access.sealed.read()) await access.sealed.apply({ event: 'archive', reason });
