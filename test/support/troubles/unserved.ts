@@ -78,6 +78,12 @@ export async function foreignRotation(scene: Scene): Promise<void> {
 /** The receiver never reads. Large requests fill the buffers of each connection at once. */
 async function blockedSocket(scene: Scene): Promise<void> {
   const leader = await scene.member('active');
+  const standbys = (await scene.lab.status()).nodes.filter(({ id }) => id !== leader.id);
+  // The socket blocks each leader in turn, so leadership may return to the first one before a status has ended.
+  const isAnotherActive = async () => {
+    const codes = await Promise.all(standbys.map(({ address }) => scene.access.health(address)));
+    return codes.includes(200) || (await delay(500, { not: codes }));
+  };
   const sockets: Socket[] = [];
   let blocks = false;
   const server = createServer((socket) => {
@@ -94,8 +100,7 @@ async function blockedSocket(scene: Scene): Promise<void> {
   const write = () => admin.write('sys/wrapping/wrap', large).catch(() => undefined);
   const writers = setInterval(write, 500);
   try {
-    await scene.told('QRT-AUDIT-LOG', leader);
-    await scene.observe('another node is active', (report) => ![null, leader.id].includes(report.leader));
+    await Promise.all([scene.told('QRT-AUDIT-LOG', leader), until('another node is active', isAnotherActive)]);
   } finally {
     clearInterval(writers);
     blocks = false;
