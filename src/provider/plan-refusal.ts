@@ -60,7 +60,8 @@ function mayFailPlan({ prior, config }: Context, { code }: Refusal, desired: Des
   return deploys || prior.deletion_protection;
 }
 
-function knownSpec(config: Context['config'], before: ClusterSpec): ClusterSpec {
+/** The planned cluster, with the earlier value of each attribute that is unknown until apply. */
+export function knownSpec(config: Context['config'], before: ClusterSpec): ClusterSpec {
   return { ...before, ...Object.fromEntries(Object.entries(config).filter(([, value]) => isWhollyKnown(value))) };
 }
 

@@ -84,8 +84,17 @@ export async function assertInputsUsable(
   if (deploys || isEdited('snapshots'))
     await assertStorageCredentials(working, spec.snapshots?.storage?.credentials_id);
   if (deploys || isEdited('names', 'names_certificate')) await checkNamesFiles(environment, spec, deploys);
-  if (!hasPeerSeal(spec)) return;
-  if (spec.custody.type === 'pgp' && (isEdited('custody') || !hasPeerSeal(prior))) await namedRecipients(spec);
-  const record = deploys ? await findPeerSeal(store) : undefined;
+  await assertHolderKeysUsable(prior, spec);
+  const record = deploys && hasPeerSeal(spec) ? await findPeerSeal(store) : undefined;
   if (record) await masterKey(working, record.fingerprint);
+}
+
+/**
+ * Checks the share holders' PGP keys if the edit makes a deploy encrypt the peer seal's key to them. Needs no store.
+ *
+ * @throws QuorateError `QRT-PGP-KEY`
+ */
+export async function assertHolderKeysUsable(prior: ClusterSpec, spec: ClusterSpec): Promise<void> {
+  if (!hasPeerSeal(spec) || spec.custody.type !== 'pgp') return;
+  if (!hasPeerSeal(prior) || !isDeepStrictEqual(prior.custody, spec.custody)) await namedRecipients(spec);
 }

@@ -2,12 +2,14 @@
 // else. A plan runs those checks of the real one that need only state and configuration.
 import * as z from 'zod';
 import { catalogEntryOf } from '../../cluster/index.js';
+import { assertHolderKeysUsable } from '../../operations/deploy/refusal.js';
 import { isSameSite, type Located, renamedCluster, siteChanged } from '../../operations/deploy/unchangeable.js';
 import { hasPlaceholder, placeholderFor } from '../../schema/index.js';
 import type { Attributes, ComputedOf, ConfigOf, ResourceSchema } from '../../schema/resources/index.js';
 import * as schemas from '../../schema/resources/index.js';
 import { type Handlers, type Resource, resourceDefiner } from '../framework/index.js';
 import { planMembership } from '../membership-plan.js';
+import { knownSpec } from '../plan-refusal.js';
 import { isUnknown } from '../protocol/index.js';
 import { holdersOf, planEdits } from '../resources/cluster.js';
 import { planServerChange } from '../resources/hosted-machine.js';
@@ -73,11 +75,12 @@ function assertSameSite({ sites }: OfflineRun, environment: unknown, wanted: Loc
 const machineIdOf = (slot: string) => `${slot}-00000000`;
 
 const cluster = offline(schemas.quorateCluster, {
-  plan: (ctx) => {
+  plan: async (ctx) => {
     const { prior, config } = ctx;
     if (prior?.cluster_id && typeof config.name === 'string' && config.name !== prior.name)
       throw renamedCluster(prior.environment, prior.name, config.name);
-    return planEdits(ctx, false, () => planMembership(ctx, null, holdersOf(config.custody), null));
+    await planEdits(ctx, false, () => planMembership(ctx, null, holdersOf(config.custody), null));
+    if (prior && !hasPlaceholder(config.custody)) await assertHolderKeysUsable(prior, knownSpec(config, prior));
   },
   planDelete: ({ prior }) => refuseProtected(prior.environment, prior.deletion_protection),
   deployed: ({ environment, standby_of, image_plugins, auth_methods }) => ({

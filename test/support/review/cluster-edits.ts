@@ -83,8 +83,8 @@ export const CLUSTER_EDITS: readonly Case[] = [
   ['seal', { seal: Seal.peers() }, { seal: Seal.static() }, `${SEAL} ${WEAKER}`, SEAL],
   [
     'seal',
-    { ...pgp(3), seal: Seal.shamir() },
-    { ...pgp(3), seal: Seal.peers() },
+    { ...pgp(2), seal: Seal.shamir() },
+    { ...pgp(2), seal: Seal.peers() },
     `${SEAL} ${HOLDERS}`,
     `${SEAL} MANUAL-UNSEAL`,
   ],

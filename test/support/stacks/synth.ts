@@ -24,7 +24,7 @@ export interface Synthesised {
 
 const KEYS = fileURLToPath(new URL('../custody/pgp/fixtures', import.meta.url));
 
-/** Armored public keys of three people. */
+/** Armored public keys of three people. A deploy refuses the third key for its curve. */
 export const RECIPIENTS = ['gnupg-curve25519', 'gnupg-rsa2048', 'gnupg-brainpool'].map((name) =>
   readFileSync(path.join(KEYS, `${name}.asc`), 'utf8'),
 );

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
-import { Engine } from '../../../../src/constructs/index.js';
+import { Custody, Engine, Seal } from '../../../../src/constructs/index.js';
 import { refusalOf } from '../../../../src/review/index.js';
 import { EVERYTHING } from '../../../support/everything.js';
 import { CLUSTER_EDITS } from '../../../support/review/cluster-edits.js';
 import { clusterStack, OfflinePair, verdictOf } from '../../../support/review/offline-pair.js';
 import { PLATFORM_EDITS } from '../../../support/review/platform-edits.js';
 import { SOAK } from '../../../support/soak.js';
+import { RECIPIENTS } from '../../../support/stacks/synth.js';
 
 const IN_CI = ['snapshots.every', 'hosts', 'platform.stateCommand', 'platform.volume.size'];
 const EDITS = [...CLUSTER_EDITS, ...PLATFORM_EDITS]
@@ -47,6 +48,19 @@ test.each([
   const { decision, headline } = await pair.offline();
   expect(headline).toMatch(/^vault 1.19.0 → 1.21.4 · 3 machines replaced, quorum kept: lowest tolerance 1/);
   expect(decision).toBe('changes');
+});
+
+test('a new share holder with an unusable PGP key blocks the review, as it blocks a real plan', async () => {
+  const [before, after] = [2, 3].map((count) =>
+    clusterStack({
+      seal: Seal.peers(),
+      custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, count), threshold: 2 }),
+    }),
+  );
+  using pair = new OfflinePair(before, after);
+  const offline = await pair.offline();
+  expect(offline.headline).toMatch(/^QRT-PGP-KEY: the PGP key of Recipient Three/);
+  expect(verdictOf(offline)).toEqual(verdictOf(await pair.real()));
 });
 
 test('servers that waited for an adoption are not called empty, because it needs no commit', async () => {
