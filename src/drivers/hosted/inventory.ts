@@ -38,6 +38,8 @@ for file in /etc/systemd/system/quorate-${environment}-*.service; do
   echo "unit \${file%.service}"
 done
 for root in ${SERVICES_HOME}/${environment}-* ${HOSTED}/${environment}-*; do
+  # A pattern without a match would stand for the units of all nodes.
+  [ -e "$root" ] || continue
   id=\${root##*/}
   id=\${id#${environment}-}
   if [ -e "$root/home/data/vault.db" ] || [ -e "$root/upper${MACHINE_HOME}/data/vault.db" ]; then echo "data $id"; fi

@@ -13,11 +13,29 @@ async function serverWith(files: Readonly<Record<string, string>>, isActive = tr
     writeFileSync(join(cwd, path), content);
   }
   const run = async (_: string, script: string) => {
-    const belowRoot = `systemctl() { ${isActive}; }; ip() { :; }\n${script.replaceAll(' /etc', ' etc')}`;
+    const belowRoot = `systemctl() { ${isActive}; }; ip() { :; }\n${script.replaceAll(/ \/(etc|var\/lib)/g, ' $1')}`;
     return (await execa('sh', ['-euc', belowRoot], { cwd })).stdout;
   };
   return { cwd, run, inventory: () => readInventory({ run }, 'unit-test') };
 }
+
+test.each([[[]], [['a-00000001']], [['a-00000001', 'a-00000002']]])(
+  'a server with the nodes %j lists the users and the data of each, and of no other',
+  async (ids) => {
+    const files = ids.flatMap((id, index) => [
+      [
+        `etc/systemd/system/quorate-unit-test-${id}-agent.service`,
+        `ExecStart=setpriv --reuid=${61_100 + 2 * index} node`,
+      ],
+      [`var/lib/quorate-services/unit-test-${id}/home/data/vault.db`, ''],
+    ]);
+    const { withData, unnamed } = await (await serverWith(Object.fromEntries(files))).inventory();
+    expect(withData).toEqual(ids);
+    expect(unnamed).toEqual(
+      ids.flatMap((id, index) => [0, 1].map((offset) => ({ id, user: `${61_100 + 2 * index + offset}` }))),
+    );
+  },
+);
 
 const CONFIGURATION = 'etc/fapolicyd/fapolicyd.conf';
 
