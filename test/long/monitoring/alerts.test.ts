@@ -70,6 +70,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
 
   test('for a leader that changes again and again', async () => {
     await whileCounting(await CountingClient.start(access, await leading(), 200), async () => {
+      await watched.seesLeader();
       for (let change = 0; change < 5; change += 1) {
         const former = await leading();
         await (await access.admin(former)).stepDown();
@@ -77,6 +78,7 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
           const now = await leading();
           return (now !== '' && now !== former) || { not: now };
         });
+        await watched.seesLeader();
       }
     });
     await watched.firing(['QuorateLeadershipUnstable']);

@@ -42,6 +42,16 @@ export class Watched {
     );
   }
 
+  /** Waits until Prometheus has scraped the present role of every node. It misses a role that ends between two scrapes. */
+  async seesLeader(): Promise<void> {
+    const { leader, nodes } = await this.lab.status();
+    const roles = nodes.map(({ id }) => `quorate_engine_active{node="${id}"} == ${Number(id === leader)}`);
+    await until(`Prometheus sees ${leader} lead`, async () => {
+      const seen = await this.prometheus.query(roles.join(' or '));
+      return seen.length === nodes.length || { not: seen };
+    });
+  }
+
   /**
    * Waits until these alerts fire, and returns their texts.
    *
