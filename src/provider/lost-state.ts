@@ -3,7 +3,7 @@ import { type ClusterSpec, OpStateStore, readSpec } from '../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { deployCommand, QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
-import type { quorateCluster } from '../schema/resources/index.js';
+import type { quorateCluster, quorateMember } from '../schema/resources/index.js';
 import { ensureIdentity } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanOf } from './framework/index.js';
@@ -44,11 +44,37 @@ export async function checkStateIsCurrent({ prior, config, provider, warn }: Con
   const lost = await establishedBesides(environment, inState);
   if (lost.length === 0) return;
   const { name } = environment;
-  if (!(await mayMove(environment))) throw outdatedState(name, `it does not have its machines ${lost.join(', ')}`);
+  if (!(await mayMove(environment))) throw lostMachines(name, lost);
   warn(
     `Terraform's state does not know the cluster of ${name}, which runs on ${lost.join(', ')}`,
     'If you can bring the state back, do that and plan again. Otherwise this deploy moves the cluster to machines that its state knows, and removes the others.',
   );
+}
+
+/**
+ * Refuses a new machine for a slot whose machine the state has lost. `-target` leaves out {@link checkStateIsCurrent},
+ * and no deploy with the right state would remove a machine that was enrolled with another.
+ *
+ * @throws QuorateError `QRT-STATE-OUTDATED`
+ */
+export async function checkStateHasSlot({ config, provider }: PlanOf<typeof quorateMember, Deployment>): Promise<void> {
+  const { run } = provider;
+  const { environment: name, slot } = config;
+  if (typeof name !== 'string' || typeof slot !== 'string' || !isUnknown(config.machine_id) || run.hasApplied) return;
+  const environment = provider.environment(name);
+  const id = (await readSpec(environment.store))?.members[slot]?.machine_id;
+  if (id === undefined || run.stored.has(id) || (await mayMove(environment))) return;
+  const lost = await establishedBesides(environment, [...run.stored]);
+  if (!lost.includes(id)) return;
+  const machines = (await (await environment.platformClient()).machines()).filter((one) => one.slot === slot);
+  // After a failed deploy the old machine is a deposed object, which Terraform may not have read yet.
+  if (machines.some((one) => run.stored.has(one.id))) return;
+  // A node that a recovery has reinstated is not claimed, and is in no state.
+  if (machines.some((one) => one.id === id && one.claimed)) throw lostMachines(name, lost);
+}
+
+function lostMachines(environment: string, ids: readonly string[]): QuorateError {
+  return outdatedState(environment, `it does not have its machines ${ids.join(', ')}`);
 }
 
 async function mayMove(environment: Environment): Promise<boolean> {

@@ -4,12 +4,15 @@ import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { isRemote } from '../../platforms/index.js';
 import { quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
+import { checkStateHasSlot } from '../lost-state.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
 import { waitUntilSaveIsDue } from '../unsaved-machine.js';
 
 /** The enrollment of a machine: our signer certifies the machine's own key for what the machine is. */
 export const member = defineResource(quorateMember).handledBy({
-  plan: ({ prior, set }) => {
+  plan: async (ctx) => {
+    const { prior, set } = ctx;
+    await checkStateHasSlot(ctx);
     if (prior === null || !prior.enrolled) set('enrolled', true);
   },
   create: async ({ provider, config, signal, progress }) => {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { flat } from '../../support/mistakes/deployment.js';
 import { expectRefused, harmless, identityOf, mistakesOfEveryPlatform } from '../../support/mistakes/everywhere.js';
-import { HARMFUL, MISTAKES, OLD, playSequence, seeds } from '../../support/mistakes/sequences.js';
+import { HARMFUL, MEMBER, MISTAKES, OLD, playSequence, seeds } from '../../support/mistakes/sequences.js';
 import { Site } from '../../support/mistakes/site.js';
 import { SOAK } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
@@ -68,6 +68,7 @@ for (const kind of ['machines', 'hosts'] as const) {
     test('a lost state stops every plan', async () => {
       await harmless(site, 'state lost', async () => {
         expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED', '--rebuild-state');
+        expectRefused(await site.terraform('apply', `-target=${MEMBER}`), 'QRT-STATE-OUTDATED');
       });
     });
 
@@ -110,7 +111,10 @@ for (const kind of ['machines', 'hosts'] as const) {
     });
 
     test('a state from before that is reported as outdated', async () => {
-      await harmless(site, 'state aged', async () => expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED'));
+      await harmless(site, 'state aged', async () => {
+        expectRefused(await site.deploy(), 'QRT-STATE-OUTDATED');
+        expectRefused(await site.terraform('apply', `-target=${MEMBER}`), 'QRT-STATE-OUTDATED');
+      });
     });
 
     test.each(SEEDS)('the random mistakes of seed %d cost nothing', async (seed) => {

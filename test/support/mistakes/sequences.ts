@@ -71,7 +71,7 @@ function isNewLab({ kind }: Deployment, mistake: Mistake, all: readonly Mistake[
     : mistake === 'stack moved to another platform' && all.includes('store lost');
 }
 
-const MEMBER = 'quorate_member.members["a"]';
+export const MEMBER = 'quorate_member.members["a"]';
 const MACHINE = {
   local: 'quorate_machine.machines["a"]',
   machines: 'quorate_stock_machine.a',
