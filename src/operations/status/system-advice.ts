@@ -12,7 +12,9 @@ export function systemAdvice(environment: string, nodes: readonly Node[], now: n
   const found = nodes.flatMap((node) => adviceFor(environment, node, now).map((advice) => ({ advice, node })));
   return [...new Map(found.map(({ advice }) => [advice.message, advice])).values()].map((advice) => {
     const affected = found.filter((one) => one.advice.message === advice.message);
-    return { ...advice, message: `${advice.message} on ${list(affected.map(({ node }) => node.host ?? node.id))}` };
+    // A server has two nodes during an upgrade.
+    const machines = new Set(affected.map(({ node }) => node.host ?? node.id));
+    return { ...advice, message: `${advice.message} on ${list([...machines])}` };
   });
 }
 

@@ -20,7 +20,9 @@ test("a system's files become advice", async () => {
       address: '10.0.0.1:8210',
       system: { ...read(), runtime: NODE_RUNTIME.version },
     }));
-    return systemAdvice('prod', nodes, Date.parse(day)).map(({ message }) => message);
+    // The server `b` has a second node, as during an upgrade.
+    const second = nodes.slice(1).map((node) => ({ ...node, id: 'b-new', host: node.id }));
+    return systemAdvice('prod', [...nodes, ...second], Date.parse(day)).map(({ message }) => message);
   };
   expect(read()).toMatchObject({ name: 'linux', packages_of: null, reboot_pending: false });
   write('etc/os-release', 'VERSION_ID="12"\nID=debian\n');
