@@ -58,7 +58,7 @@ export function faultProblem(
       return {
         code: 'QRT-CUT-OFF',
         message: `${id} has been unreachable since ${since}: ${reason}`,
-        fix: `Let all nodes reach each other on ${blocks ?? `the ports ${PORTS.api} and ${PORTS.cluster}`}: a firewall is the usual reason. If there is no leader, run ${deploy}.`,
+        fix: `Let all nodes reach each other on ${blocks ?? `the ports ${PORTS.api} and ${PORTS.cluster}`}: a firewall is the usual reason. If they do, or if there is no leader, run ${deploy}: it restarts a leader that hangs.`,
       };
     case 'data':
       return {
