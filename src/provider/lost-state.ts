@@ -1,5 +1,5 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
-import { type ClusterSpec, OpStateStore, readSpec } from '../cluster/index.js';
+import { type ClusterSpec, type Observation, OpStateStore, readSpec } from '../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { deployCommand, QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
@@ -95,6 +95,17 @@ async function establishedBesides(environment: Environment, known: readonly unkn
   return others.filter((_, index) => states[index] !== 'gone');
 }
 
+/**
+ * With `--rebuild-state`, drift for each machine that neither the state nor the last deploy has. It was enrolled with a
+ * state that was then discarded. Without drift the cluster would not be updated, and {@link disownLost} would not run.
+ */
+export function surplusDrift(spec: ClusterSpec, prior: Members, { nodes }: Observation): readonly string[] {
+  if (!mayRebuildState(spec.environment)) return [];
+  const known = [...idsOf(spec), ...idsOf(prior)];
+  const surplus = nodes.filter(({ machine }) => !known.includes(machine.id));
+  return surplus.map(({ machine }) => `${machine.id} is left over from another deploy`);
+}
+
 /** Disowns the members that Terraform's state has lost, so that they are removed once they have left the cluster. */
 export async function disownLost(environment: Environment, config: Members, prior: Members | null): Promise<void> {
   if (prior !== null && !(await mayMove(environment))) return;
@@ -107,6 +118,16 @@ export async function disownLost(environment: Environment, config: Members, prio
     ({ id, role }) => role === 'member' && ![...inState, ...failed].includes(id),
   );
   await Promise.all(lost.map(({ id }) => client.disown(id)));
+}
+
+/** With `--rebuild-state`, after the convergence: forgets the disowned machines that no longer exist. No sweep does. */
+export async function releaseGone(environment: Environment): Promise<void> {
+  if (!mayRebuildState(environment.name)) return;
+  const client = await environment.platformClient();
+  const wanted = idsOf(await readSpec(environment.store));
+  for (const { id, claimed } of await client.machines()) {
+    if (!claimed && !wanted.includes(id) && (await client.state(id)) === 'gone') await client.release(id);
+  }
 }
 
 /**

@@ -31,6 +31,8 @@ type Input = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly running?: readonly string[];
   /** Nodes whose host does not answer. No deploy brings them back. @default none */
   readonly silent?: readonly Pick<MachineView, 'refusal'>[];
+  /** Nodes that neither vote nor belong to the last deploy. @default none */
+  readonly surplus?: readonly string[];
   /** Voters that did not answer in time. */
   readonly unanswered: readonly string[];
   /** Those of them that may be the leader. */
@@ -41,7 +43,9 @@ type Input = Omit<StatusReport, 'problems' | 'healthy'> & {
 export function problemsOf(status: Input): readonly Problem[] {
   return [
     ...leadership(status),
-    ...status.nodes.filter(({ id }) => !status.explained.includes(id)).flatMap((node) => nodeProblems(status, node)),
+    ...status.nodes
+      .filter(({ id }) => !status.explained.includes(id))
+      .flatMap((node) => nodeProblems(status, node).map((problem) => withRemoval(status, node.id, problem))),
     ...tolerance(status),
     ...balancer(status),
     ...sealServer(status),
@@ -118,6 +122,13 @@ function nodeProblems({ environment, desired, seal }: Input, node: StatusReport[
         },
       ];
   }
+}
+
+/** Terraform destroys a surplus machine only if its state has it, which cannot be seen from here. */
+function withRemoval({ environment, surplus = [] }: Input, id: string, problem: Problem): Problem {
+  if (!surplus.includes(id)) return problem;
+  const removal = `If the deploy succeeds and ${id} remains, Terraform's state does not have it: \`${deployCommand(environment)} --rebuild-state\` removes it.`;
+  return { ...problem, fix: `${problem.fix} ${removal}` };
 }
 
 /** A node that runs although it is no longer a member. */

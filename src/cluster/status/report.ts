@@ -86,11 +86,10 @@ export function statusOf(
     paused: observation.observed.paused,
   };
   const silent = observation.nodes.filter(hasSilentHost).map(({ machine }) => machine);
+  const declared = membersOf(spec).map(({ machine_id }) => machine_id);
   const context = {
-    desired: votingOf(
-      membersOf(spec).map(({ machine_id }) => machine_id),
-      observation.observed.opState,
-    ),
+    desired: votingOf(declared, observation.observed.opState),
+    surplus: nodes.filter(({ id, voter }) => !voter && !declared.includes(id)).map(({ id }) => id),
     balancer_address: spec.balancer_address,
     seal_server: sealServer,
     explained: [

@@ -32,7 +32,7 @@ import { planUpload } from '../early-upload.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import { checkAll, type HandlerContext, type PlanOf } from '../framework/index.js';
-import { checkStateIsCurrent, claimMembers, disownLost, identify } from '../lost-state.js';
+import { checkStateIsCurrent, claimMembers, disownLost, identify, releaseGone, surplusDrift } from '../lost-state.js';
 import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
@@ -85,6 +85,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const due = await namesCertificateDue(provider.environment(prior.environment), spec);
     const isLeftOver = verdict && isOfFailedDeploy(spec, prior);
     const stranded = opState.strandedSnapshots;
+    const surplus = surplusDrift(spec, prior, observation);
     // A failover gives standby machines a cluster without Terraform.
     const arrived = running?.clusterId;
     const cluster_id = prior.cluster_id === '' && arrived !== undefined ? { cluster_id: arrived } : {};
@@ -96,7 +97,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       ...restoredSince(prior, spec, observation),
       ...reinstatedSince(prior, observation),
       ...restoredFromEscrow(prior, spec, observation),
-      converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length === 0,
+      converged: verdict && !lacksLogin && due === null && !isLeftOver && stranded.length + surplus.length === 0,
       stranded_snapshots: stranded.length > 0 ? [...stranded] : null,
       down: lostSlots(spec, observation),
       drift: markedDrift(
@@ -106,6 +107,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
           ...(due === null ? [] : [due]),
           ...(stranded.length > 0 ? ['former members have snapshots that fit on no member'] : []),
           ...(isLeftOver ? [UNFINISHED_DEPLOY] : []),
+          ...surplus,
         ],
         spec,
         observation,
@@ -158,6 +160,7 @@ async function apply(
   try {
     await replaceRolling(environment, config, { signal, progress });
     const observation = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
+    await releaseGone(environment);
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);
     return { cluster_id: clusterIdOf(observation, config), ...unplanned(planned) };

@@ -61,6 +61,15 @@ describe('a node that is no member any more', () => {
     expect(codes(report(observationOf({ [C]: { faults } }, without)))).toEqual(['QRT-TOLERANCE', 'QRT-REMOVED']);
   });
 
+  it('is to be removed with --rebuild-state only if the last deploy does not have it', () => {
+    const stopped = observationOf({ [C]: { machine: 'stopped', silent: true } }, without);
+    const fix = (ids: readonly string[]) =>
+      statusOf(spec(ids), stopped, BALANCER).problems.find(({ code }) => code === 'QRT-DOWN')?.fix;
+    expect(fix([A, B])).toMatch(`${C} remains`);
+    expect(fix([A, B])).toMatch('--rebuild-state');
+    expect(fix(THREE)).not.toMatch('--rebuild-state');
+  });
+
   it('is called removed when its engine was not asked', () => {
     const opState = { ...without.opState, nodes: { [C]: { ...NO_NODE_RECORD, removeAskedAt: 1, absentSince: 2 } } };
     expect(stateOf(report(observationOf({ [C]: { engine: { health_code: null } } }, { ...without, opState })), C)).toBe(
