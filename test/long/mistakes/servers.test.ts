@@ -117,30 +117,6 @@ for (const kind of ['machines', 'hosts'] as const) {
       });
     });
 
-    test('--rebuild-state removes a machine that was enrolled with a discarded state, and replaces no member', async () => {
-      const before = await site.serving();
-      await site.backUp('state', 'before the failure');
-      site.edit({ generation: 2 });
-      await site.terraform('apply', `-target=${MEMBER}`);
-      await site.putBack('state', 'before the failure');
-      const surplus = (await site.machines()).filter((id) => !before.includes(id));
-      expect(surplus).toHaveLength(1);
-      const [id] = surplus;
-
-      // A host has two addresses, so this deploy wipes the machine and leaves its record. A server keeps running.
-      await site.deployed();
-      const voters = await site.serving();
-      expect((await site.machines()).filter((one) => !voters.includes(one))).toEqual(kind === 'hosts' ? [] : [id]);
-      const fix = expect.stringMatching(`${id} remains, .* --rebuild-state\` removes it`);
-      expect((await site.lab.status()).problems).toMatchObject([{ code: 'QRT-DOWN', fix }]);
-
-      expect(await site.deployed('--rebuild-state')).toContain(`${id} is left over`);
-      // Only Terraform deletes servers, and it has lost this one.
-      if (kind === 'machines') await site.rig?.destroy(`${site.name}-${id}`);
-      expect(await site.healthy()).toEqual(voters);
-      expect(await site.deployed('--rebuild-state')).toContain('nothing to do');
-    });
-
     test.each(SEEDS)('the random mistakes of seed %d cost nothing', async (seed) => {
       await playSequence(site, seed);
     });
@@ -159,5 +135,30 @@ for (const kind of ['machines', 'hosts'] as const) {
         expect(await site.deployed()).toContain('nothing to do');
       },
     );
+
+    test('--rebuild-state removes a machine that was enrolled with a discarded state, and replaces no member', async () => {
+      const before = await site.serving();
+      await site.backUp('state', 'before the failure');
+      site.edit({ generation: 2 });
+      await site.terraform('apply', `-target=${MEMBER}`);
+      await site.putBack('state', 'before the failure');
+      // `-target` has created the machines of all slots, and enrolled one.
+      const surplus = (await site.machines()).filter((id) => !before.includes(id));
+      expect(surplus).toHaveLength(3);
+      const id = surplus.find((one) => one.startsWith('a-'));
+
+      // A host has two addresses, so this deploy wipes the enrolled machine and leaves its record.
+      await site.deployed();
+      const voters = await site.serving();
+      expect((await site.machines()).filter((one) => !voters.includes(one))).toEqual(kind === 'hosts' ? [] : surplus);
+      const fix = expect.stringMatching(`${id} remains, .* --rebuild-state\` removes it`);
+      expect((await site.lab.status()).problems).toMatchObject([{ code: 'QRT-DOWN', fix }]);
+
+      expect(await site.deployed('--rebuild-state')).toContain(`${id} is left over`);
+      // Only Terraform deletes servers, and it has lost these.
+      if (kind === 'machines') for (const one of surplus) await site.rig?.destroy(`${site.name}-${one}`);
+      expect(await site.healthy()).toEqual(voters);
+      expect(await site.deployed('--rebuild-state')).toContain('nothing to do');
+    });
   });
 }
