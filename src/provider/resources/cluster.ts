@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   awaitsTakeover,
   type ClusterSpec,
+  deployedBefore,
   describeHolders,
   lostSlots,
   type Observation,
@@ -201,6 +202,7 @@ async function planDeploy(ctx: Context, returnTo: Awaited<ReturnType<typeof retu
     await warnIfPaused(ctx);
     await warnOfNamespaces(ctx);
     await warnOfDestroyedUrls(ctx);
+    await warnOfDirectRedirects(ctx);
   }
   warnOfOtherHolders(ctx, holders);
   await warnOfSealThreshold(ctx);
@@ -253,6 +255,15 @@ async function warnIfPaused({ config, provider, warn }: Context): Promise<void> 
   if (typeof config.environment !== 'string') return;
   const notice = await pauseNotice(provider.environment(config.environment));
   if (notice !== null) warn(notice, `Nothing is changed until you run: quorate resume ${config.environment}`);
+}
+
+/** The nodes of the first release redirect clients to the engine instead of the agent. Only its stores lack `proxy`. */
+async function warnOfDirectRedirects({ prior, provider, warn }: Context): Promise<void> {
+  if (prior === null || !(await deployedBefore(provider.environment(prior.environment).store, 'proxy'))) return;
+  warn(
+    'QRT-REDIRECTS: this deploy can lose writes',
+    'When leadership moves, the nodes of the first release of Quorate can redirect a client twice, which the Go client takes for a successful write. Stop the clients that write until these nodes have been replaced.',
+  );
 }
 
 async function warnOfNamespaces({ prior, provider, warn }: Context): Promise<void> {

@@ -52,6 +52,8 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   let bootstrapped: StatusReport;
   let snapshot: string;
   const isOutdated = release.commit !== UP_TO_DATE.policies;
+  /** Its nodes redirect clients to the engine, which may redirect them again. No later version can change a node. */
+  const redirectsDirectly = release.commit === '17dfdeb';
 
   const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
   const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
@@ -120,18 +122,22 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     const { exitCode, text } = await lab.cdktf(['deploy', lab.environment, '--auto-approve']);
     expect(exitCode).not.toBe(0);
     expect(text).toContain('QRT-ROLLED-BACK');
+    expect(text.includes('QRT-REDIRECTS'), text).toBe(redirectsDirectly);
     const { voters, nodes } = await lab.status();
     expect(voters).toBe(3);
     const voting = nodes.filter(({ voter }) => voter).map(({ id }) => id);
     expect(voting.toSorted()).toEqual(bootstrapped.nodes.map(({ id }) => id).toSorted());
   });
 
-  test('gets machines of this version by a deploy, without losing a write', async () => {
+  test('gets machines of this version by a deploy, without losing an acknowledged write', async () => {
     verdict(0);
     const rollout = await rollOut(lab, access);
     expectDestroyedLast(rollout);
+    // The plan has warned of a second redirect. Any other failure counts.
+    const go = rollout.writes.go.filter(({ error }) => !(redirectsDirectly && error === 'http-307'));
     // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
-    expectKept(release.engine === 'openbao' ? { ...rollout, old: [] } : rollout);
+    const old = release.engine === 'openbao' ? [] : rollout.old;
+    expectKept({ ...rollout, old, writes: { ...rollout.writes, go } });
     expect(rollout.after).toMatchObject({
       problems: [],
       healthy: true,
