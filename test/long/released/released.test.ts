@@ -22,6 +22,8 @@ const RELEASED = [
 ] as const;
 /** The releases whose policies and whose agent are still today's. Each is empty once that has changed. */
 const UP_TO_DATE: Record<'policies' | 'agent', string> = { policies: 'b7673ae8', agent: '' };
+/** A second redirect, as the tests' writer and the engine's CLI report it. */
+const SECOND_REDIRECT = /^http-307$|nil response from pre-flight request/;
 const isWanted = await hasRelease(RELEASED[0].commit);
 
 function stack(environment: string, { commit, engine, version }: (typeof RELEASED)[number]): string {
@@ -134,10 +136,12 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     const rollout = await rollOut(lab, access);
     expectDestroyedLast(rollout);
     // The plan has warned of a second redirect. Any other failure counts.
-    const go = rollout.writes.go.filter(({ error }) => !(redirectsDirectly && error === 'http-307'));
+    const counts = (error: string | null) => !(redirectsDirectly && SECOND_REDIRECT.test(error ?? ''));
+    const go = rollout.writes.go.filter(({ error }) => counts(error));
+    const reads = { read: rollout.reads.read, failures: rollout.reads.failures.filter(counts) };
     // Standbys of OpenBao that a release made answer reads themselves, until they are replaced.
     const old = release.engine === 'openbao' ? [] : rollout.old;
-    expectKept({ ...rollout, old, writes: { ...rollout.writes, go } });
+    expectKept({ old, reads, writes: { ...rollout.writes, go } });
     expect(rollout.after).toMatchObject({
       problems: [],
       healthy: true,
