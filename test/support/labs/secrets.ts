@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fromBuffer } from 'yauzl';
 import { decryptMessage, readKeyPair } from '../../../src/custody/index.js';
@@ -39,9 +39,9 @@ export async function sharesOf({ cluster, environment }: LabAccess): Promise<Sec
 /** The tokens and private keys in files in which they belong, each named by its file. */
 export function secretsAtHome(store: string): Secret[] {
   return filesBelow(store)
-    .filter((file) => HOMES.test(file))
-    .flatMap((file) => {
-      const text = readFileSync(file, 'utf8').replaceAll('\\n', '\n');
+    .filter(([file]) => HOMES.test(file))
+    .flatMap(([file, content]) => {
+      const text = content.replaceAll('\\n', '\n');
       // Vault's tokens begin with `hvs.` or `hvb.`, those of OpenBao with `s.` or `b.`.
       const tokens = text.match(/\b(?:hv)?[sb]\.[\w-]{20,}/g) ?? [];
       const unsealKeys = [...text.matchAll(/"unseal_key":\s*"([^"]+)"/g)].map((match) => match[1] ?? '');
@@ -64,11 +64,11 @@ export function leaks(
 
 /** Every file below a directory except those in which secrets belong; for plan files also the files packed in them. */
 export async function textsBelow(dir: string): Promise<[string, string][]> {
-  const files = filesBelow(dir).filter((file) => !HOMES.test(file));
-  const locations = files.map((file): [string, string] => [file, readFileSync(file, 'latin1')]);
+  const locations = filesBelow(dir).filter(([file]) => !HOMES.test(file));
   const packed = locations.filter(([, text]) => text.startsWith('PK\x03\x04'));
-  for (const [file] of packed) {
-    for (const [name, text] of await unpacked(readFileSync(file))) locations.push([`${file}!${name}`, text]);
+  for (const [file, archive] of packed) {
+    for (const [name, text] of await unpacked(Buffer.from(archive, 'latin1')))
+      locations.push([`${file}!${name}`, text]);
   }
   return locations;
 }
@@ -77,12 +77,24 @@ function longestLine(match: RegExpExecArray): string {
   return (match[1] ?? '').split('\n').reduce((longest, line) => (line.length > longest.length ? line : longest), '');
 }
 
-function filesBelow(dir: string): string[] {
+/** The files below a directory that are not empty, with their bytes as text. */
+function filesBelow(dir: string): [file: string, text: string][] {
   return readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
     const file = path.join(dir, entry.name);
-    if (entry.isDirectory()) return SKIPPED.test(file) ? [] : filesBelow(file);
-    return entry.isFile() && statSync(file).size > 0 ? [file] : [];
+    if (entry.isDirectory()) return SKIPPED.test(file) ? [] : (unlessDeleted(() => filesBelow(file)) ?? []);
+    const text = entry.isFile() && unlessDeleted(() => readFileSync(file, 'latin1'));
+    return text ? [[file, text]] : [];
   });
+}
+
+/** A running cluster deletes files during the search, for example when it thins out its snapshots. */
+function unlessDeleted<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
 }
 
 function unpacked(archive: Buffer): Promise<[string, string][]> {
