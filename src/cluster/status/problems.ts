@@ -39,6 +39,8 @@ type Input = Omit<StatusReport, 'problems' | 'healthy'> & {
   readonly possibleLeaders: readonly string[];
 };
 
+export type Surplus = Pick<Input, 'environment' | 'surplus'>;
+
 /** What is wrong, each with its fix; empty when nothing is. */
 export function problemsOf(status: Input): readonly Problem[] {
   return [
@@ -125,7 +127,7 @@ function nodeProblems({ environment, desired, seal }: Input, node: StatusReport[
 }
 
 /** Terraform destroys a surplus machine only if its state has it, which cannot be seen from here. */
-function withRemoval({ environment, surplus = [] }: Input, id: string, problem: Problem): Problem {
+export function withRemoval({ environment, surplus = [] }: Surplus, id: string, problem: Problem): Problem {
   if (!surplus.includes(id)) return problem;
   const removal = `If the deploy succeeds and ${id} remains, Terraform's state does not have it: \`${deployCommand(environment)} --rebuild-state\` removes it.`;
   return { ...problem, fix: `${problem.fix} ${removal}` };

@@ -37,9 +37,11 @@ import {
   problemsOf,
   removed,
   type SealServerView,
+  type Surplus,
   staleSnapshots,
   unreplicatedSnapshots,
   unshippedAudit,
+  withRemoval,
   wrongClocks,
 } from './problems.js';
 import { serverFileProblems } from './server-files.js';
@@ -109,7 +111,7 @@ export function statusOf(
     ...(joining === null ? problemsOf({ ...report, ...context }) : [joiningReport(joining, spec.environment)]),
     ...staleNodes(observation, spec.environment),
     ...silentHosts(silent, report),
-    ...nodeFaults(observation, spec.environment),
+    ...nodeFaults(observation, { environment: spec.environment, surplus: context.surplus }),
     ...ghosts(voters, nodes, spec.environment),
     ...expiringCertificates(observation, spec.environment, Date.now()),
     ...expiringNames(observation, spec, Date.now()),
@@ -142,7 +144,7 @@ function faultsOf(status: NodeObservation['status']): readonly NodeFault[] {
   return status?.faults ?? [];
 }
 
-function nodeFaults({ nodes, observed }: Observation, environment: string): Problem[] {
+function nodeFaults({ nodes, observed }: Observation, { environment, surplus = [] }: Surplus): Problem[] {
   const servers = observed.cluster?.membership?.servers;
   return nodes.flatMap(({ machine, status }) =>
     // A log that is full on purpose has a problem of its own.
@@ -150,10 +152,11 @@ function nodeFaults({ nodes, observed }: Observation, environment: string): Prob
       .filter(({ kind }) => kind !== 'audit' || !status?.audit?.refusing)
       .map((fault) => {
         // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
-        if (fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id))
-          return removed(machine.id, environment);
-        const { code, message, fix } = faultProblem(fault, machine, environment);
-        return { code, message, fix: fix };
+        const hasBeenRemoved = fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id);
+        const { code, message, fix } = hasBeenRemoved
+          ? removed(machine.id, environment)
+          : faultProblem(fault, machine, environment);
+        return withRemoval({ environment, surplus }, machine.id, { code, message, fix });
       }),
   );
 }
@@ -245,7 +248,7 @@ function ghosts(voters: readonly string[], nodes: StatusReport['nodes'], environ
 
 function joiningReport(joining: JoiningRecord, environment: string): Problem {
   const { code, message, fix } = joiningProblem(joining, environment);
-  return { code, message, fix: fix };
+  return { code, message, fix };
 }
 
 function recoveryProblems({ observed }: Observation, environment: string) {
@@ -299,7 +302,7 @@ export function unfinished(spec: ClusterSpec, { observed }: Observation, now = D
   if (decision.kind === 'nothing') return [];
   if (decision.kind !== 'steps') {
     const { code, message, fix } = decision.problem;
-    return [{ code, message, fix: fix }];
+    return [{ code, message, fix }];
   }
   // After leadership has moved, for example, a deploy would only wait until all nodes follow.
   const next = decision.steps.find((planned) => isMutating(planned.step));

@@ -55,20 +55,26 @@ describe('the report of a healthy cluster', () => {
 
 describe('a node that is no member any more', () => {
   const without = withServers(running(THREE), (servers) => servers.filter(({ id }) => id !== C));
+  const faults = [{ kind: 'log' as const, since: '2026-12-21T20:00:00.000Z', reason: 'it is behind' }];
 
   it('is called removed when it gets no log: no firewall is to blame', () => {
-    const faults = [{ kind: 'log' as const, since: '2026-12-21T20:00:00.000Z', reason: 'it is behind' }];
     expect(codes(report(observationOf({ [C]: { faults } }, without)))).toEqual(['QRT-TOLERANCE', 'QRT-REMOVED']);
   });
 
-  it('is to be removed with --rebuild-state only if the last deploy does not have it', () => {
-    const stopped = observationOf({ [C]: { machine: 'stopped', silent: true } }, without);
-    const fix = (ids: readonly string[]) =>
-      statusOf(spec(ids), stopped, BALANCER).problems.find(({ code }) => code === 'QRT-DOWN')?.fix;
-    expect(fix([A, B])).toMatch(`${C} remains`);
-    expect(fix([A, B])).toMatch('--rebuild-state');
-    expect(fix(THREE)).not.toMatch('--rebuild-state');
-  });
+  it.each([
+    ['QRT-DOWN', { machine: 'stopped', silent: true }],
+    ['QRT-REMOVED', { faults }],
+  ] as const)(
+    'with %s is to be removed with --rebuild-state only if the last deploy does not have it',
+    (code, node) => {
+      const observation = observationOf({ [C]: node }, without);
+      const fix = (ids: readonly string[]) =>
+        statusOf(spec(ids), observation, BALANCER).problems.find((problem) => problem.code === code)?.fix;
+      expect(fix([A, B])).toMatch(`${C} remains`);
+      expect(fix([A, B])).toMatch('--rebuild-state');
+      expect(fix(THREE)).not.toMatch('--rebuild-state');
+    },
+  );
 
   it('is called removed when its engine was not asked', () => {
     const opState = { ...without.opState, nodes: { [C]: { ...NO_NODE_RECORD, removeAskedAt: 1, absentSince: 2 } } };
