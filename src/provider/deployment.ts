@@ -2,7 +2,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type Environment, endRefusal, environmentPaths, noteRefusal, openEnvironment } from '../environment/index.js';
-import type { PlanObservation } from '../operations/deploy/plan-observation.js';
+import { observeForPlan, type PlanObservation } from '../operations/deploy/plan-observation.js';
 import { useLocalHost } from '../operations/deploy/unchangeable.js';
 import { environmentName } from '../schema/index.js';
 import type { ConfigOf, quorateHostedMachine } from '../schema/resources/index.js';
@@ -69,6 +69,11 @@ export class Deployment {
     const environment = openEnvironment(this.projectDir, name);
     this.opened.set(name, environment);
     return environment;
+  }
+
+  /** What the refresh has seen of a cluster, or without a refresh what is seen now; undefined if that fails. */
+  async observed(name: string): Promise<PlanObservation | undefined> {
+    return this.run.observations.get(name) ?? (await observeForPlan(this.environment(name)).catch(() => undefined));
   }
 
   /**

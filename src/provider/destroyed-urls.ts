@@ -1,5 +1,5 @@
 import { type ClusterSpec, destroyedUrlProblems } from '../cluster/index.js';
-import { observeForPlan, publishedUrlsToPlan } from '../operations/deploy/plan-observation.js';
+import { publishedUrlsToPlan } from '../operations/deploy/plan-observation.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanOf } from './framework/index.js';
@@ -22,8 +22,7 @@ export async function warnOfDestroyedUrls({ prior, config, provider, warn }: Con
     }));
   if (destroyed.length === 0) return;
   const environment = provider.environment(prior.environment);
-  const current =
-    provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
+  const current = await provider.observed(environment.name);
   if (!current?.observation) return;
   const urls = await publishedUrlsToPlan(environment, current.spec, current.observation);
   for (const { code, message, fix } of destroyedUrlProblems(prior, urls, destroyed)) warn(`${code}: ${message}`, fix);

@@ -121,10 +121,10 @@ export async function disownLost(environment: Environment, config: Members, prio
 }
 
 /** With `--rebuild-state`, after the convergence: forgets the disowned machines that no longer exist. No sweep does. */
-export async function releaseGone(environment: Environment): Promise<void> {
+export async function releaseGone(environment: Environment, config: Members): Promise<void> {
   if (!mayRebuildState(environment.name)) return;
   const client = await environment.platformClient();
-  const wanted = idsOf(await readSpec(environment.store));
+  const wanted = idsOf(config);
   for (const { id, claimed } of await client.machines()) {
     if (!claimed && !wanted.includes(id) && (await client.state(id)) === 'gone') await client.release(id);
   }

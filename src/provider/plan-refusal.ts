@@ -1,7 +1,6 @@
 // Refuses a plan for what the cluster and its store show. Terraform's state is not enough: after a failed deploy it
 // describes the cluster as it was before.
 import { type ClusterSpec, type Desired, desiredOf, type Observed, problemError } from '../cluster/index.js';
-import { observeForPlan } from '../operations/deploy/plan-observation.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
 import { type EngineRelease, runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
@@ -23,9 +22,8 @@ export async function refuseEarly(ctx: Context): Promise<void> {
   // Terraform plans again during the apply. From then on the convergence decides.
   if (typeof config.environment !== 'string' || provider.run.hasApplied) return;
   const environment = provider.environment(config.environment);
-  // Without a refresh nothing was observed yet. A platform that cannot be asked refuses nothing.
-  const current =
-    provider.run.observations.get(environment.name) ?? (await observeForPlan(environment).catch(() => undefined));
+  // A platform that cannot be asked refuses nothing.
+  const current = await provider.observed(environment.name);
   if (!current) return;
   const spec = knownSpec(config, prior ?? current.spec);
   const deploys = runOptions(process.env).deploying;

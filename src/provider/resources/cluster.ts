@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   awaitsTakeover,
   type ClusterSpec,
-  deployedBefore,
   describeHolders,
+  leaderOf,
   lostSlots,
   type Observation,
   OpStateStore,
@@ -17,7 +17,7 @@ import { dissolveCluster } from '../../operations/destroy/dissolve.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
 import { assertNotAwaitingData } from '../../operations/kits/progress.js';
 import { wantedReturn } from '../../operations/rollback/restore-cost.js';
-import { hasSecondary, QuorateError, runOptions, UNFINISHED_DEPLOY } from '../../schema/index.js';
+import { hasSecondary, hostPortOf, QuorateError, runOptions, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { quorateCluster } from '../../schema/resources/index.js';
 import {
   driftOf,
@@ -161,7 +161,7 @@ async function apply(
   try {
     await replaceRolling(environment, config, { signal, progress });
     const observation = await convergeCluster(environment, config, signal, progress, { strandedSnapshots });
-    await releaseGone(environment);
+    await releaseGone(environment, config);
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);
     return { cluster_id: clusterIdOf(observation, config), ...unplanned(planned) };
@@ -257,9 +257,14 @@ async function warnIfPaused({ config, provider, warn }: Context): Promise<void> 
   if (notice !== null) warn(notice, `Nothing is changed until you run: quorate resume ${config.environment}`);
 }
 
-/** The nodes of the first release redirect clients to the engine instead of the agent. Only its stores lack `proxy`. */
+/** The nodes of the first release redirect clients to the engine instead of the agent. */
 async function warnOfDirectRedirects({ prior, provider, warn }: Context): Promise<void> {
-  if (prior === null || !(await deployedBefore(provider.environment(prior.environment).store, 'proxy'))) return;
+  // Terraform plans again during the apply.
+  if (prior === null || provider.run.hasApplied) return;
+  const observation = (await provider.observed(prior.environment))?.observation;
+  const leader = observation && leaderOf(observation);
+  if (!leader || leader.status?.engine.leader_address !== `https://${hostPortOf(leader.machine.address, 'api')}`)
+    return;
   warn(
     'QRT-REDIRECTS: this deploy can lose writes',
     'When leadership moves, the nodes of the first release of Quorate can redirect a client twice, which the Go client takes for a successful write. Stop the clients that write until these nodes have been replaced.',

@@ -135,6 +135,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     verdict(0);
     const rollout = await rollOut(lab, access);
     expectDestroyedLast(rollout);
+    expect(rollout.outcome.text.includes('QRT-REDIRECTS'), rollout.outcome.text).toBe(redirectsDirectly);
     // The plan has warned of a second redirect. Any other failure counts.
     const counts = (error: string | null) => !(redirectsDirectly && SECOND_REDIRECT.test(error ?? ''));
     const go = rollout.writes.go.filter(({ error }) => counts(error));
