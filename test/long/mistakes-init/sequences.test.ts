@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { InitStack } from '../../support/mistakes/init-stack.js';
 import { seeds } from '../../support/mistakes/sequences.js';
 import { takeSnapshotsOfTwoDays } from '../../support/platforms/hosts/inventory.js';
@@ -37,6 +37,22 @@ describe.runIf(HAS_RIG)('the stack of init --hosts', { timeout }, () => {
       if (store === 'shared') await team.share();
       await new InitStack(team).backUpBoth();
     });
+
+    if (store === 'shared')
+      test('--rebuild-state in another clone removes the nodes of an upgrade whose state was discarded', async () => {
+        const site = new InitStack(team);
+        const voters = await site.discardUpgrade();
+        const surplus = (await site.machines()).filter((id) => !voters.includes(id));
+        expect(surplus).toHaveLength(3);
+        const enrolled = surplus.find((id) => id.startsWith('a-'));
+
+        site.clone();
+        await site.deployed();
+        const fix = expect.stringMatching(`${enrolled} remains, .* --rebuild-state\` removes it`);
+        expect((await site.lab.status()).problems).toMatchObject([{ code: 'QRT-DOWN', fix }]);
+        expect(await site.deployed('--rebuild-state')).toContain(`${enrolled} is left over`);
+        expect(await site.healthy()).toEqual(voters);
+      });
 
     test.each(sequencesFrom(offset))(
       'the random mistakes of seed %d cost nothing, with the engine %s',

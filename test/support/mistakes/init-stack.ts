@@ -4,7 +4,7 @@ import type { LabAccess } from '../labs/lab-access.js';
 import { losingNothing } from '../platforms/hosts/inventory.js';
 import type { Team } from '../platforms/hosts/team.js';
 import { Deployment, type Placement } from './deployment.js';
-import { type Mistake, mistakesOn, OLD, playSequence } from './sequences.js';
+import { MEMBER, type Mistake, mistakesOn, OLD, playSequence } from './sequences.js';
 
 /** These concern the directory `.quorate/prod`, which a shared environment does not need. */
 const ONLY_LOCAL: readonly Mistake[] = ['stack renamed', 'stack of a copy', 'stack in a clone'];
@@ -43,7 +43,7 @@ export class InitStack extends Deployment {
       (name) => !(team.isShared && ONLY_LOCAL.includes(name)) && !(isBackupCurrent && name.endsWith('aged')),
     );
     const revert = () => team.edit(`openbao('${version}')`, `openbao('${releases[at - 1]}')`);
-    this.clusterId = (await (await team.admin()).health()).body?.cluster_id ?? '';
+    await this.#noteCluster();
     await losingNothing(team, async () => {
       if (engine === 'upgraded') {
         await team.succeeds(team.lab, 'upgrade', '--to', `${releases[at + 1]}`, '--no-review');
@@ -59,10 +59,20 @@ export class InitStack extends Deployment {
   /** Plays a sequence with an outdated store or state, while the stack has the next release. */
   async playDuringUpgrade(seed: number): Promise<void> {
     const { team } = this;
-    const { version, releases } = team;
-    const pending = () => team.edit(`openbao('${version}')`, `openbao('${releases[releases.indexOf(version) + 1]}')`);
-    this.clusterId = (await (await team.admin()).health()).body?.cluster_id ?? '';
+    const pending = () => this.#editToNextRelease();
+    await this.#noteCluster();
     await losingNothing(team, () => playSequence(this, seed, { among: ['store aged', 'state aged'], pending }));
+  }
+
+  /** Begins an upgrade, and then goes back to the state and the stack from before it. Returns the voters. */
+  async discardUpgrade(): Promise<readonly string[]> {
+    await this.#noteCluster();
+    await this.backUp('state', 'before the upgrade');
+    const revert = this.#editToNextRelease();
+    const { exitCode, text } = await this.terraform('apply', `-target=${MEMBER}`).finally(revert);
+    expect(exitCode, text).toBe(0);
+    await this.putBack('state', 'before the upgrade');
+    return await this.serving();
   }
 
   edit(change: Partial<Placement>): () => void {
@@ -106,6 +116,15 @@ export class InitStack extends Deployment {
     if (!this.team.isShared || this.stack.id !== this.name) return super.initAndRun(args);
     const script = `cd cdktf.out/stacks/${this.name}; terraform init -reconfigure -input=false >/dev/null; terraform "$@"`;
     return this.here.quorate(['store', 'exec', this.name, '--', 'sh', '-ec', script, 'sh', ...args]);
+  }
+
+  #editToNextRelease(): () => void {
+    const { version, releases } = this.team;
+    return this.team.edit(`openbao('${version}')`, `openbao('${releases[releases.indexOf(version) + 1]}')`);
+  }
+
+  async #noteCluster(): Promise<void> {
+    this.clusterId = (await (await this.team.admin()).health()).body?.cluster_id ?? '';
   }
 
   /** Makes one directory of the jump host like another, which may not exist. */
