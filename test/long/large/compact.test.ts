@@ -99,6 +99,10 @@ describe('quorate compact', () => {
     if (rotatesKey) expect((await readPeerSeal(access.environment.store)).generation).toBe(1 + nodes.length);
     expect(seen.filter((sighting) => sighting.voters.length < 3)).toEqual([]);
     expect(fewestLive(seen)).toBeGreaterThanOrEqual(rotatesKey ? 2 : 3);
+    const notRestarted = seen.flatMap(({ voters, live }, index) =>
+      live.length < 3 ? voters.filter((id) => !seen.slice(index).some((later) => later.live.includes(id))) : [],
+    );
+    expect(notRestarted).toEqual([]);
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
     expect(writes.acknowledged.length).toBeGreaterThan(100);
     expect(await writes.lost()).toEqual([]);
