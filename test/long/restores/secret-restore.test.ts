@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { ENGINES, labOf } from '../../support/labs/openbao.js';
+import { oneEngine } from '../../support/soak.js';
 
 const MANY = 1_000;
 
@@ -144,7 +145,7 @@ describe.each(ENGINES)('secrets of %s from a snapshot', (engine) => {
 /** 100 MB in all. */
 const LARGE = { secrets: 10_000, bytes: 7_500 };
 
-describe.each(ENGINES)('one secret of a large store of %s', (engine) => {
+describe.each(oneEngine('openbao'))('one secret of a large store of %s', (engine) => {
   const lab = Lab.create({ label: 'large-secret', ...labOf(engine), variables: { QUORATE_LAB_NODES: '1' } });
   const access = new LabAccess(lab);
   afterAll(async () => {

@@ -9,7 +9,7 @@ import { LabAccess } from '../../support/labs/lab-access.js';
 import { expectNothingLost, type Observed, observed } from '../../support/labs/rollout.js';
 import { fewestLive } from '../../support/labs/voter-watch.js';
 import { Random } from '../../support/property/sim/random.js';
-import { chooseSeed } from '../../support/soak.js';
+import { chooseSeed, SOAK } from '../../support/soak.js';
 
 /** The steps of a rollout, in their order. */
 const STEPS = [
@@ -39,10 +39,15 @@ function sample(seed: number): readonly string[] {
   return STEPS.filter((step) => chosen.has(step));
 }
 
+const SAMPLE = sample(chooseSeed());
+/** Every step is interrupted in one of the two rollouts. The long form interrupts the migration at all of them. */
 const CASES = [
-  { from: 'vault@1.19.0', to: 'vault@1.21.4', blows: sample(chooseSeed()) },
-  // Killed at every step, because a rollout is the only way from one engine to the other.
-  { from: 'vault@1.21.4', to: 'openbao@2.7.2', blows: ['snapshot', 'try-version', ...STEPS.slice(1)] },
+  { from: 'vault@1.19.0', to: 'vault@1.21.4', blows: SAMPLE },
+  {
+    from: 'vault@1.21.4',
+    to: 'openbao@2.7.2',
+    blows: ['snapshot', 'try-version', ...STEPS.slice(1)].filter((step) => SOAK || !SAMPLE.includes(step)),
+  },
 ];
 
 describe.each(CASES)('a rollout from $from to $to that is killed again and again', (one) => {

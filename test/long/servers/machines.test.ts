@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OwnMachines } from '../../support/labs/own-machines.js';
 import { SERVERS } from '../../support/labs/platform.js';
 import { HAS_QEMU } from '../../support/qemu/virtual-machine.js';
+import { SOAK } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const KINDS = [
@@ -20,6 +21,7 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
   describe.runIf(runs)(`a cluster on stock ${kind} machines of another provider`, { timeout }, () => {
     let own: OwnMachines;
     let nodes: string[];
+    let variables = {};
     beforeAll(async () => {
       own = await OwnMachines.start({ kind, openStack: server !== 'rig_server' });
     }, timeout);
@@ -69,14 +71,17 @@ for (const { kind, server, runs, timeout } of KINDS.filter((one) => one.kind ===
       );
     });
 
-    test('is upgraded blue/green, and loses no write', async () => {
-      await own.whileCounting(() => own.deploy({ ENGINE: 'openbao@2.7.2' }));
-      expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
-      expect((await own.healthy()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
-    });
+    // Virtual machines have been created and replaced above, and `qemu-hosts` upgrades on them.
+    if (kind === 'nspawn' || SOAK)
+      test('is upgraded blue/green, and loses no write', async () => {
+        variables = { ENGINE: 'openbao@2.7.2' };
+        await own.whileCounting(() => own.deploy(variables));
+        expect((await own.whole()).filter((id) => nodes.includes(id))).toEqual([]);
+        expect((await own.healthy()).nodes.map(({ version }) => version)).toEqual(['2.7.2', '2.7.2', '2.7.2']);
+      });
 
     test('is destroyed with all of its servers', async () => {
-      await own.quorate(['destroy', '--auto-approve'], { ENGINE: 'openbao@2.7.2' });
+      await own.quorate(['destroy', '--auto-approve'], variables);
       expect(await own.rig.list()).toEqual([]);
       expect(own.cloud?.unknown ?? []).toEqual([]);
     });

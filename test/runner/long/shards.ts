@@ -81,8 +81,9 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
 };
 
-/** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */
-const EXCLUSIVE = / qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|packages\/readme|qemu\/reboot)\b/;
+/** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. The rig has none. */
+const EXCLUSIVE =
+  /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|packages\/readme|qemu\/reboot)\b/;
 
 /** One test file with its settings. */
 export interface Suite {
