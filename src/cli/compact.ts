@@ -16,7 +16,7 @@ The engine's data file keeps its size when data is deleted, and a new node copie
 replaced one at a time, the leader last, and only while all nodes vote. Each new node votes before the old one leaves.
 Nothing else of the last deploy is changed.
 
-Nodes that would free less than a tenth of their file, or less than 16 MiB, are skipped unless you add --all.
+Nodes that would free less than a tenth of their file, or less than 32 MiB, are skipped unless you add --all.
 After an interruption, the command continues with the remaining nodes.`;
 
 /** `quorate compact ENV`: gives the room of deleted data back to the disks. */

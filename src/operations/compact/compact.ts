@@ -43,7 +43,7 @@ export async function planCompaction(environment: Environment, all: boolean): Pr
 function whyNothing({ isLogWhole }: Storage): string {
   const reason = isLogWhole
     ? "the log still begins with the cluster's first entry, so that a new node's file would grow as large as the others"
-    : 'less than a tenth of the data files is free';
+    : 'less than a tenth of each data file is free, or less than 32 MiB';
   return `nothing to reclaim: ${reason}; --all replaces the nodes anyway`;
 }
 

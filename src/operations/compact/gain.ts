@@ -31,8 +31,10 @@ export function wholeLog(engine: EngineRelease): number {
 
 /** Below this part of a file a new one is not worth a new machine. */
 const LEAST_PART = 0.1;
-/** The engine's library (bbolt) enlarges a file by this much at a time, so that a new one may have it free as well. */
+/** The engine's library (bbolt) enlarges a file to this much more than it needs, so even a new file may have it free. */
 const STEP_BYTES = 16 * 1024 * 1024;
+/** A new file gives back at least one step of this. */
+const LEAST_BYTES = 2 * STEP_BYTES;
 const PAGE_BYTES = 4096;
 
 /** OpenBao's metrics begin with `vault`, too. The engine counts its free pages again every 30 s. */
@@ -58,7 +60,7 @@ export function gainOf({ bytes }: DataFile, { files, leader, free }: Storage): n
 export function isWorthIt(file: DataFile, storage: Storage): boolean {
   if (storage.isLogWhole) return false;
   const gain = gainOf(file, storage);
-  return gain === null || (gain >= STEP_BYTES && gain >= LEAST_PART * (file.bytes ?? 0));
+  return gain === null || (gain >= LEAST_BYTES && gain >= LEAST_PART * (file.bytes ?? 0));
 }
 
 /** Whether a new node's file has given room back. What is not known is presumed to. */

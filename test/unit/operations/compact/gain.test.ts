@@ -26,10 +26,15 @@ describe('a data file', () => {
     expect(seen.files.map((file) => (gainOf(file, seen) ?? 0) / MIB)).toEqual([260, 160, 10]);
   });
 
-  it('is worth a new machine from a tenth of it on, and from what a new file may have free as well', () => {
+  it('is worth a new machine if a tenth of it and 32 MiB are free', () => {
     expect(worth(storage([1_000, 1_000, 1_000], 99))).toEqual([]);
     expect(worth(storage([1_000, 1_000, 1_000], 100))).toEqual(['a', 'b', 'c']);
-    expect(worth(storage([30, 30, 30], 15))).toEqual([]);
+    expect(worth(storage([40, 40, 40], 31))).toEqual([]);
+    expect(worth(storage([40, 40, 40], 32))).toEqual(['a', 'b', 'c']);
+  });
+
+  it('is left alone if it is new, and the engine has just enlarged it by 16 MiB', () => {
+    expect(worth(storage([17.01, 2, 18.14], 0.5))).toEqual([]);
   });
 
   it('is left alone once its node is new, so that an interrupted run goes on with the others', () => {
