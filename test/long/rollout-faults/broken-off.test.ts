@@ -57,6 +57,7 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
   let other: Lab;
   let access: LabAccess;
   let rollout: Observed;
+  const killedAt: string[] = [];
   const timeout = (blows.length + 2) * LONGEST_DEPLOY_MS;
 
   beforeAll(async () => {
@@ -65,11 +66,14 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
     access = new LabAccess(lab);
     await lab.deploy(OLD);
     rollout = await observed(lab, access, NEW, async () => {
-      for (const step of blows.slice(0, -1)) await killAt(lab, step, NEW);
+      const kill = async (checkout: Lab, step: string) => {
+        if (!killedAt.includes(step)) killedAt.push(await killAt(checkout, step, NEW));
+      };
+      for (const step of blows.slice(0, -1)) await kill(lab, step);
       // With `cp`, as people do it: Node's own function fails at the socket of a running engine.
       mkdirSync(other.store, { recursive: true });
       execFileSync('cp', ['-r', `${lab.store}/.`, other.store]);
-      for (const step of blows.slice(-1)) await killAt(other, step, NEW);
+      for (const step of blows.slice(-1)) await kill(other, step);
       return await other.deploy(NEW);
     });
   }, timeout);
@@ -80,7 +84,7 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
   });
 
   test('is completed, the last part of it from another checkout', async ({ annotate }) => {
-    annotate(`killed at: ${blows.join(', ')}`);
+    annotate(`killed at: ${killedAt.join(', ')}`);
     expect(await other.status()).toMatchObject({ healthy: true, voters: 3, engine: { version: one.to.split('@')[1] } });
     await expectVerified(other, { elsewhere: [lab] });
   });
@@ -94,12 +98,17 @@ describe.each(CASES)('a rollout from $from to $to that is killed again and again
   });
 });
 
-async function killAt(lab: Lab, step: string, variables: Readonly<Record<string, string>>): Promise<void> {
+/** Kills a deploy when it starts this step, and returns the step at which it was killed. */
+async function killAt(lab: Lab, step: string, variables: Readonly<Record<string, string>>): Promise<string> {
   const before = new Evidence(lab).journal().length;
-  const reached = (seen: Evidence) =>
-    seen
-      .journal()
-      .slice(before)
-      .some((line) => line.startsWith(`started ${step}`));
+  // If the stabilization time has run out while no deploy ran, the new nodes vote, and there is nothing to release.
+  const steps = step === 'release' ? [step, 'withdraw'] : [step];
+  let started = '';
+  const reached = (seen: Evidence) => {
+    const lines = seen.journal().slice(before);
+    started = steps.find((one) => lines.some((line) => line.startsWith(`started ${one}`))) ?? '';
+    return started !== '';
+  };
   await breakOff(lab, { name: step, reached }, 'SIGKILL', { variables });
+  return started;
 }
