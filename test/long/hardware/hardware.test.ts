@@ -5,7 +5,7 @@ import { type LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { OwnMachines } from '../../support/labs/own-machines.js';
 import { filesWith, keyTexts } from '../../support/labs/peer-seal.js';
 import { RentedServers } from '../../support/platforms/hosts/rented.js';
-import { soakOnly } from '../../support/soak.js';
+import { chooseSeed, soakOnly } from '../../support/soak.js';
 import { cutAllPower, equip, expectBackUnattended, HARDWARE, PIN } from '../../support/stock/hardware.js';
 import { HAS_RIG, type Rig } from '../../support/stock/rig.js';
 import { until } from '../../support/until.js';
@@ -14,6 +14,8 @@ const timeout = 1_500_000;
 const SOON = { timeout: 180_000, interval: 2_000 };
 const RELEASES = { vault: ['vault@1.19.0', 'vault@1.21.4'], openbao: ['openbao@2.6.2', 'openbao@2.7.2'] } as const;
 type Kind = keyof typeof HARDWARE;
+/** In the short form, the seed decides which platform has which device. */
+const [FIRST, SECOND] = chooseSeed() % 2 === 0 ? (['tpm', 'hsm'] as const) : (['hsm', 'tpm'] as const);
 
 /** A cluster on three servers that have this hardware. */
 interface Site {
@@ -50,12 +52,12 @@ async function machines(kind: Kind): Promise<Site> {
 describe
   .runIf(HAS_RIG)
   .each([
-    { platform: 'hosts', kind: 'tpm', engine: 'vault' },
-    { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
-    { platform: 'machines', kind: 'hsm', engine: 'openbao' },
+    { platform: 'hosts', kind: FIRST, engine: 'vault' },
+    { platform: 'machines', kind: SECOND, engine: 'openbao' },
     ...soakOnly(
-      { platform: 'hosts', kind: 'hsm', engine: 'vault' },
-      { platform: 'machines', kind: 'tpm', engine: 'openbao' },
+      { platform: 'hosts', kind: SECOND, engine: 'vault' },
+      { platform: 'machines', kind: FIRST, engine: 'openbao' },
+      { platform: 'hosts', kind: 'hsm', engine: 'openbao' },
       { platform: 'machines', kind: 'hsm', engine: 'vault' },
     ),
   ] as const)('$platform with $kind and $engine', { timeout }, ({ platform, kind, engine }) => {

@@ -11,6 +11,7 @@ import { SERVERS } from '../../support/labs/platform.js';
 import { startTheirBalancer } from '../../support/labs/their-balancer.js';
 import { footprintOf, makeServers, type Server } from '../../support/platforms/hosts/servers.js';
 import { HAS_QEMU } from '../../support/qemu/virtual-machine.js';
+import { SOAK } from '../../support/soak.js';
 import { HAS_RIG, kindOfServer, type Rig, startRig } from '../../support/stock/rig.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
@@ -55,6 +56,8 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
     /** Those of the last deploy. */
     let present: { readonly servers: readonly Server[]; readonly version: string };
     const footprints = new Map<Server, string>();
+    /** These faults strike the second and third server, which on two cores are containers in either case. */
+    const hasHostFaults = kind === 'nspawn' || SOAK;
 
     const quorate = (command: string, ...more: string[]) =>
       lab.quorate([command, lab.environment, ...more], { onLine: (line) => process.stdout.write(`${line}\n`) });
@@ -146,25 +149,27 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       expect(JSON.parse((await quorate('deploy', '--auto-approve', '--json')).stdout).result).toBe('nothing');
     });
 
-    test('heal starts a node that was stopped on its host', async () => {
-      await rig.run(three.name, "systemctl stop 'quorate-*.service'");
-      expect(nodeOn(await lab.status(), three)?.state).toBe('down');
-      expect((await quorate('heal', '--patience', '0')).exitCode).toBe(0);
-      await whole([one, two, three], ENGINE.older);
-    });
-
-    test('a host that loses its power stays a member until the operator gives it up, and another takes its place', async () => {
-      await counting(async () => {
-        const lost = nodeOn(await lab.status(), two)?.id ?? '';
-        await rig.cutPower(two.name);
-        [spare] = (await makeServer('spare')) as [Server];
-        const silent = await lab.status();
-        expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
-        expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
-        expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
-        expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
+    if (hasHostFaults)
+      test('heal starts a node that was stopped on its host', async () => {
+        await rig.run(three.name, "systemctl stop 'quorate-*.service'");
+        expect(nodeOn(await lab.status(), three)?.state).toBe('down');
+        expect((await quorate('heal', '--patience', '0')).exitCode).toBe(0);
+        await whole([one, two, three], ENGINE.older);
       });
-    });
+
+    if (hasHostFaults)
+      test('a host that loses its power stays a member until the operator gives it up, and another takes its place', async () => {
+        await counting(async () => {
+          const lost = nodeOn(await lab.status(), two)?.id ?? '';
+          await rig.cutPower(two.name);
+          [spare] = (await makeServer('spare')) as [Server];
+          const silent = await lab.status();
+          expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
+          expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
+          expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
+          expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
+        });
+      });
 
     test('blue/green to another version on the same hosts loses no write, and its plan counts in hosts', async () => {
       const text = await counting(() => deploy(present.servers, ENGINE.version));
@@ -189,13 +194,14 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
       });
     });
 
-    test('a host that comes back with old data is wiped and joined', async () => {
-      await rig.powerOn(two.name);
-      await rig.booted(two.name);
-      const text = await counting(() => deploy([one, two, three], ENGINE.version));
-      expect(text).toContain(`was left on ${two.address} with old data, and is wiped`);
-      expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
-    });
+    if (hasHostFaults)
+      test('a host that comes back with old data is wiped and joined', async () => {
+        await rig.powerOn(two.name);
+        await rig.booted(two.name);
+        const text = await counting(() => deploy([one, two, three], ENGINE.version));
+        expect(text).toContain(`was left on ${two.address} with old data, and is wiped`);
+        expect(await footprintOf(rig, spare)).toBe(footprints.get(spare));
+      });
 
     if (kind === 'nspawn' && ENGINE.name === 'vault')
       test('with one address a host, an upgrade replaces one node after the other and loses no write', async () => {

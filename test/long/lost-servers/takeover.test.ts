@@ -7,9 +7,13 @@ import {
   OPENBAO,
   replaceInStack,
 } from '../../support/platforms/hosts/power-cut.js';
+import { chooseSeed, SOAK } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const ADOPT = 'adopt prod --in-place --yes';
+const MOMENTS = [/^ +machine \S+: copy/, /^create quorate_cluster/];
+/** Both need the same repair, so in the short form the seed chooses one. */
+const CREATION = SOAK ? MOMENTS : MOMENTS.toSpliced(chooseSeed() % 2, 1);
 
 describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_500_000 }, () => {
   test('with two of four voters, and an ordinary deploy replaces it', async () => {
@@ -43,7 +47,7 @@ describe.runIf(HAS_RIG)('a takeover continues when a server dies', { timeout: 1_
     await site.expectTakenOver();
   });
 
-  test.each([/^ +machine \S+: copy/, /^create quorate_cluster/])('while the nodes are created, at %s', async (line) => {
+  test.each(CREATION)('while the nodes are created, at %s', async (line) => {
     const site = await initializedSite(OPENBAO);
     const [one, , three] = site.servers;
     await keepingWrites(site, one, async () => {

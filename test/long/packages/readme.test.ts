@@ -4,6 +4,7 @@ import packageJson from '../../../package.json' with { type: 'json' };
 import { blocksOf } from '../../support/manual/pages.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { Workstation } from '../../support/package/workstation.js';
+import { SOAK } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const ARCHIVE = `quorate-${packageJson.version}.tgz`;
@@ -30,7 +31,9 @@ describe.runIf(HAS_RIG)("the README's blocks, at the last commit", { timeout: 2_
   });
 
   test('a fresh clone passes its tests', async () => {
-    expect(await user.type(tests, 'clone')).toMatch(/Tests +\d+ passed/);
+    // CI runs all of them in a clean checkout. The short form has those that need an engine and Terraform.
+    const some = SOAK ? '' : ' -- test/integration/custody test/integration/terraform';
+    expect(await user.type(`${tests}${some}`, 'clone')).toMatch(/Tests +\d+ passed/);
   });
 
   test('three servers become a cluster', async () => {

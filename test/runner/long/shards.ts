@@ -1,6 +1,7 @@
 // The shards of the long tier: each directory of `test/long`, and the suites that run once more with other settings.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { SOAK } from '../../support/soak.js';
 import { ROOT } from '../imports.js';
 import { SETTINGS } from './settings.js';
 
@@ -82,8 +83,9 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
 };
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. The rig has none. */
-const EXCLUSIVE =
-  /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|packages\/readme|qemu\/reboot)\b/;
+const EXCLUSIVE = /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|qemu\/reboot)\b/;
+/** Its long form runs all of `npm test`. */
+const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 
 /** One test file with its settings. */
 export interface Suite {
@@ -105,7 +107,8 @@ function suiteOf(shard: string, entry: Entry): Suite {
   const env = Object.assign({}, ...settings.map((setting) => SETTINGS[setting]));
   const [directory, file] = path.split('/').slice(-2);
   const name = directory === shard ? `${shard}/${file}` : `${shard}/${directory}-${file}`;
-  return { id, shard, name, file: `test/${path}.test.ts`, env, isExclusive: EXCLUSIVE.test(id) };
+  const isExclusive = EXCLUSIVE.test(id) || (SOAK && id === EXCLUSIVE_IN_LONG_FORM);
+  return { id, shard, name, file: `test/${path}.test.ts`, env, isExclusive };
 }
 
 function suitesInDirectories(): Suite[] {

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fromBuffer } from 'yauzl';
 import { decryptMessage, readKeyPair } from '../../../src/custody/index.js';
+import { hasCode } from '../../../src/protocol/errors.js';
 import type { LabAccess } from './lab-access.js';
 
 /** A secret that may only be in certain files, and its name for messages. */
@@ -92,7 +93,7 @@ function unlessDeleted<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (hasCode(error, 'ENOENT')) return undefined;
     throw error;
   }
 }

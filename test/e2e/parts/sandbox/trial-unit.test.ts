@@ -19,6 +19,7 @@ import { runtimeConfiguration, type TrialRequest } from '../../../../src/schema/
 import { EVERYTHING } from '../../../support/everything.js';
 import { makeServers, type Server } from '../../../support/platforms/hosts/servers.js';
 import { LAYOUT, newNodeOn, RELEASE, UNIT } from '../../../support/sandbox/new-node.js';
+import { SOAK } from '../../../support/soak.js';
 import { HAS_RIG, type Rig, startRig } from '../../../support/stock/rig.js';
 import { WITH_CLOUD_INIT } from '../../../support/stock/systems.js';
 
@@ -31,7 +32,9 @@ const configuration = runtimeConfiguration.parse({
 /** Lists the copy's processes and files. */
 const LEFT = `pgrep -f 'agent/tria[l].cjs|slee[p] 600'; find ${LAYOUT.root}/trial-files ${LAYOUT.run}/trial 2>/dev/null; true`;
 
-for (const image of EVERYTHING ? WITH_CLOUD_INIT : (['debian-12'] as const)) {
+const IN_CI = 'debian-12';
+
+for (const image of EVERYTHING ? WITH_CLOUD_INIT.filter((one) => SOAK || one !== IN_CI) : ([IN_CI] as const)) {
   describe.runIf(HAS_RIG)(`the unit of an upgrade trial on ${image}`, { timeout }, () => {
     let rig: Rig;
     let server: Server;
