@@ -6,6 +6,7 @@ import {
   assertSecretsSaved,
   awaitContext,
   contextOnceLed,
+  contextOnceSettled,
   isInSync,
   remember,
   STEP_DOWN_SLEEP,
@@ -31,7 +32,9 @@ export interface LeadershipMove {
 
 /** The active node gives up leadership. Which voter follows it cannot be chosen. */
 export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise<Job<LeadershipMove>> => {
-  const planContext = await contextOnceLed(context);
+  const first = await contextOnceLed(context);
+  // For some seconds after an election, the new leader's autopilot calls sound voters unhealthy.
+  const planContext = hasSuccessor(first) ? first : await contextOnceSettled(context);
   const from = assertLed(planContext);
   assertOneVersion(planContext);
   assertSuccessor(planContext, from);
@@ -112,13 +115,17 @@ function spacing({ opState, now }: PlanContext): JobStep[] {
   ];
 }
 
-function assertSuccessor(planContext: PlanContext, leader: string): void {
-  const { observed, voters, live, desired } = planContext;
+function hasSuccessor({ observed, voters, live, leader }: PlanContext): boolean {
   const able = observed.nodes.filter(
     (node) => node.id !== leader && voters.includes(node.id) && live.has(node.id) && isInSync(node, observed),
   );
   // The voter that steps down takes part in the election, but cannot win it for ten seconds.
-  if (able.length > 0 && planContext.voters.filter((id) => live.has(id)).length > voters.length / 2) return;
+  return able.length > 0 && voters.filter((id) => live.has(id)).length > voters.length / 2;
+}
+
+function assertSuccessor(planContext: PlanContext, leader: string): void {
+  if (hasSuccessor(planContext)) return;
+  const { voters, desired } = planContext;
   throw new QuorateError(
     'QRT-NO-SUCCESSOR',
     `${leader} is the leader of ${voters.length} voters, and no other live voter is in sync: the cluster would be without a leader`,

@@ -139,14 +139,7 @@ describe.runIf(HAS_RIG)('three servers whose paths change', { timeout }, () => {
     }));
 
   test('planned moves of leadership are no alarm', async () => {
-    const inSync = async () => {
-      const { servers } = await (await team.admin()).autopilot.state();
-      return Object.values(servers).filter(({ healthy }) => healthy).length;
-    };
-    for (let move = 0; move < 4; move += 1) {
-      await expect.poll(inSync, { timeout: 120_000 }).toBe(3);
-      await team.succeeds(team.lab, 'node step-down');
-    }
+    for (let move = 0; move < 4; move += 1) await team.succeeds(team.lab, 'node step-down');
     await team.expectHealthy();
     expect(JSON.stringify(await status())).not.toContain('QRT-ELECTIONS');
   });
