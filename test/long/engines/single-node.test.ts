@@ -18,6 +18,11 @@ describe.each([...soakOnly('vault@1.21.4'), 'vault@2.0.1'])('a single node of %s
     await lab.remove();
   });
 
+  test('does not step down, because no other node could lead', async () => {
+    const refused = await lab.quorate(['node', 'step-down', lab.environment]);
+    expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-NO-SUCCESSOR') });
+  });
+
   test('moves to OpenBao without having to follow it, and loses no acknowledged write', async ({ annotate }) => {
     const openbao = { QUORATE_LAB_ENGINE: 'openbao@2.7.2' };
     const before = await lab.status();
