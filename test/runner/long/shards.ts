@@ -87,6 +87,19 @@ const EXCLUSIVE = /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^lo
 /** Its long form runs all of `npm test`. */
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 
+/** Files that spend most of their time waiting for timeouts or intervals. */
+const LIGHT: readonly string[] = [
+  'integration/agent/slow-upload',
+  'long/azure/azure',
+  'long/killed-commands/silent-restore',
+  'long/leadership/blocked-leader',
+  'long/lost-servers/takeover',
+  'long/lost-servers/way-back',
+  'long/monitoring/alerts',
+  'long/service/service',
+  'long/snapshots/silent-machine',
+];
+
 /** One test file with its settings. */
 export interface Suite {
   /** Path and settings: the key of its result. */
@@ -97,8 +110,8 @@ export interface Suite {
   /** Relative to the project. */
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Whether no other suite may run at the same time. */
-  readonly isExclusive: boolean;
+  /** An exclusive suite runs alone, a normal one beside one other, and a light one beside two others. */
+  readonly load: 'exclusive' | 'normal' | 'light';
 }
 
 function suiteOf(shard: string, entry: Entry): Suite {
@@ -107,8 +120,12 @@ function suiteOf(shard: string, entry: Entry): Suite {
   const env = Object.assign({}, ...settings.map((setting) => SETTINGS[setting]));
   const [directory, file] = path.split('/').slice(-2);
   const name = directory === shard ? `${shard}/${file}` : `${shard}/${directory}-${file}`;
-  const isExclusive = EXCLUSIVE.test(id) || (SOAK && id === EXCLUSIVE_IN_LONG_FORM);
-  return { id, shard, name, file: `test/${path}.test.ts`, env, isExclusive };
+  return { id, shard, name, file: `test/${path}.test.ts`, env, load: loadOf(id, path) };
+}
+
+function loadOf(id: string, path: string): Suite['load'] {
+  if (EXCLUSIVE.test(id) || (SOAK && id === EXCLUSIVE_IN_LONG_FORM)) return 'exclusive';
+  return LIGHT.includes(path) ? 'light' : 'normal';
 }
 
 function suitesInDirectories(): Suite[] {

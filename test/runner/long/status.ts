@@ -3,6 +3,7 @@ import { table } from '../../../src/cli/render/table.js';
 import { duration } from '../../../src/schema/seconds.js';
 import { affecting } from './changes.js';
 import type { Pass, Result } from './results.js';
+import { secondsOfRun } from './schedule.js';
 import type { Suite } from './shards.js';
 
 /** From worst to best. `stale` has passed, before a change that can affect it. */
@@ -42,7 +43,8 @@ export function staleSuites(suites: readonly SuiteStatus[]): SuiteStatus[] {
 /** The slowest first, so that none runs alone at the end. One without a duration counts as slow. */
 export function slowestFirst(suites: readonly SuiteStatus[]): SuiteStatus[] {
   const secondsOf = ({ pass }: SuiteStatus) => pass?.seconds ?? SHARD_LIMIT_SECONDS;
-  return suites.toSorted((a, b) => Number(b.isExclusive) - Number(a.isExclusive) || secondsOf(b) - secondsOf(a));
+  const rank = ({ load }: SuiteStatus) => Number(load !== 'exclusive');
+  return suites.toSorted((a, b) => rank(a) - rank(b) || secondsOf(b) - secondsOf(a));
 }
 
 /** A shard has the state of its worst suite, and the commit of the suite that passed longest ago. */
@@ -81,14 +83,8 @@ function byLastPass(a: SuiteStatus, b: SuiteStatus): number {
   return (a.pass?.at ?? '').localeCompare(b.pass?.at ?? '');
 }
 
-/** How long the suites take when two run at a time. */
 function elapsedSeconds(suites: readonly SuiteStatus[]): number {
-  let [early, late] = [0, 0];
-  for (const { pass, isExclusive } of slowestFirst(suites)) {
-    const end = (isExclusive ? late : early) + (pass?.seconds ?? 0);
-    [early, late] = isExclusive ? [end, end] : [Math.min(end, late), Math.max(end, late)];
-  }
-  return late;
+  return secondsOfRun(slowestFirst(suites));
 }
 
 function againstLimit(seconds: number, limit: number): string {

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { affecting, changedSince, headOf, USED_BY } from '../../runner/long/changes.js';
 import { outcomeOf, type Result, readResults, recordResult } from '../../runner/long/results.js';
-import { runWithin } from '../../runner/long/schedule.js';
+import { runWithin, secondsOfRun } from '../../runner/long/schedule.js';
 import { SUITES, type Suite } from '../../runner/long/shards.js';
 import { renderStatus, type SuiteStatus, shardsOf, staleSuites, statusOf } from '../../runner/long/status.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
@@ -106,12 +106,13 @@ describe('the status', () => {
     expect(statusOf(suite('aws/aws'), result, () => changed).state).toBe(state);
   });
 
-  test('of a shard has its oldest pass, its worst state, and the time for two suites at a time', () => {
+  test('of a shard has its oldest pass, its worst state, and the time that a run takes', () => {
     const suites = [
       status('a', { pass: passOn(3, 600) }),
       status('b', { pass: passOn(2, 900), state: 'failed' }),
       status('c', { pass: passOn(4, 1_200), state: 'stale' }),
-      status('d', { pass: passOn(4, 1_200), isExclusive: true }),
+      status('d', { pass: passOn(4, 1_200), load: 'exclusive' }),
+      status('e', { pass: passOn(4, 1_300), load: 'light' }),
     ];
     expect(renderStatus(suites)).toMatch(/^aws +45 min \(over 40 min\) +c2 +failed: b$/m);
   });
@@ -133,20 +134,21 @@ describe('the status', () => {
   });
 });
 
-test('runs keep their budget, share the cores as they may, and together run each suite once', async () => {
+test('runs keep their budget, share the cores as they may, run each suite once, and take the calculated time', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const budget = 100;
-  const kinds = fc.array(fc.tuple(fc.integer({ min: 1, max: budget }), fc.boolean()));
+  const kinds = fc.array(
+    fc.tuple(fc.integer({ min: 1, max: budget }), fc.constantFrom('exclusive', 'normal', 'light')),
+  );
   let most = 0;
   const property = fc.asyncProperty(kinds, async (given) => {
-    const suites = given.map(([seconds, isExclusive], at) =>
-      status(`${at}`, { pass: passOn(1, seconds), isExclusive }),
-    );
+    const suites = given.map(([seconds, load], at) => status(`${at}`, { pass: passOn(1, seconds), load }));
     const [running, done] = [new Set<SuiteStatus>(), [] as string[]];
     const run = async (one: SuiteStatus) => {
       most = Math.max(most, running.add(one).size);
-      if ([...running].some(({ isExclusive }) => isExclusive)) expect(running.size).toBe(1);
+      if ([...running].some(({ load }) => load === 'exclusive')) expect(running.size).toBe(1);
+      expect([...running].filter(({ load }) => load !== 'light').length).toBeLessThanOrEqual(2);
       await new Promise((resolve) => setTimeout(resolve, (one.pass?.seconds ?? 0) * 1_000));
       running.delete(one);
       done.push(one.name);
@@ -158,7 +160,11 @@ test('runs keep their budget, share the cores as they may, and together run each
       expect(left.length).toBeLessThan(before);
     }
     expect(done.sort()).toEqual(suites.map(({ name }) => name).sort());
+
+    const start = Date.now();
+    await Promise.all([runWithin(suites, () => Infinity, run), vi.runAllTimersAsync()]);
+    expect((Date.now() - start) / 1_000).toBe(secondsOfRun(suites));
   });
   await fc.assert(property, { seed: 1, numRuns: 50 });
-  expect(most).toBe(2);
+  expect(most).toBe(3);
 });
