@@ -33,6 +33,7 @@ export interface LeadershipMove {
 /** The active node gives up leadership. Which voter follows it cannot be chosen. */
 export const stepDownJob: Preparation<LeadershipMove> = async (context): Promise<Job<LeadershipMove>> => {
   const first = await contextOnceLed(context);
+  assertLed(first);
   // For some seconds after an election, the new leader's autopilot calls sound voters unhealthy.
   const planContext = hasSuccessor(first) ? first : await contextOnceSettled(context);
   const from = assertLed(planContext);
