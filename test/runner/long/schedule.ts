@@ -31,17 +31,22 @@ export async function runWithin<S extends TimedSuite>(
   run: (suite: S) => Promise<void>,
 ): Promise<S[]> {
   const fits = ({ pass }: S) => (pass?.seconds ?? UNMEASURED_SECONDS) <= secondsLeft();
-  const postponed = suites.filter((suite) => !fits(suite));
-  for (const pending of batchesOf(suites.filter((suite) => !postponed.includes(suite)))) {
-    const work = async (loads: readonly Suite['load'][]) => {
-      for (let suite = take(pending, loads); suite; suite = take(pending, loads)) {
-        if (fits(suite)) await run(suite);
-        else postponed.push(suite);
-      }
-    };
+  const pending = new Set(suites);
+  const fitting = () => [...pending].filter(fits);
+  const start = async (suite: S) => {
+    pending.delete(suite);
+    await run(suite);
+  };
+  const work = async (loads: readonly Suite['load'][]) => {
+    const next = () => take(batchesOf(fitting())[0] ?? [], loads);
+    for (let suite = next(); suite; suite = next()) await start(suite);
+  };
+  while (fitting().length > 0) {
     await Promise.all(WORKERS.map(work));
+    const [first] = fitting();
+    if (first?.load === 'exclusive') await start(first);
   }
-  return postponed;
+  return [...pending];
 }
 
 /** How many seconds {@link runWithin} takes without a budget, if each suite takes as long as in its last pass. */

@@ -88,7 +88,7 @@ const EXCLUSIVE = /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^lo
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 
 /** Files that spend most of their time waiting for timeouts or intervals. */
-const LIGHT: readonly string[] = [
+export const LIGHT: readonly string[] = [
   'integration/agent/slow-upload',
   'long/azure/azure',
   'long/killed-commands/silent-restore',

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { affecting, changedSince, headOf, USED_BY } from '../../runner/long/changes.js';
 import { outcomeOf, type Result, readResults, recordResult } from '../../runner/long/results.js';
 import { runWithin, secondsOfRun } from '../../runner/long/schedule.js';
-import { SUITES, type Suite } from '../../runner/long/shards.js';
+import { LIGHT, SUITES, type Suite } from '../../runner/long/shards.js';
 import { renderStatus, type SuiteStatus, shardsOf, staleSuites, statusOf } from '../../runner/long/status.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
@@ -22,6 +22,11 @@ const status = (name: string, more: Partial<SuiteStatus> = {}): SuiteStatus => (
 
 test('every suite has a name and an id of its own', () => {
   for (const key of ['name', 'id'] as const) expect(new Set(SUITES.map((one) => one[key])).size).toBe(SUITES.length);
+});
+
+test('every file that is listed as light belongs to a light suite', () => {
+  const files = SUITES.filter(({ load }) => load === 'light').map(({ file }) => file);
+  expect(new Set(files)).toEqual(new Set(LIGHT.map((path) => `test/${path}.test.ts`)));
 });
 
 describe('results', () => {
@@ -167,4 +172,16 @@ test('runs keep their budget, share the cores as they may, run each suite once, 
   });
   await fc.assert(property, { seed: 1, numRuns: 50 });
   expect(most).toBe(3);
+});
+
+test('no worker waits for an exclusive suite that has stopped fitting the budget', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const exclusive = status('exclusive', { pass: passOn(1, 95), load: 'exclusive' });
+  const normal = (name: string, seconds: number) => status(name, { pass: passOn(1, seconds) });
+  const end = Date.now() + 100_000;
+  const run = ({ pass }: SuiteStatus) => new Promise<void>((done) => setTimeout(done, (pass?.seconds ?? 0) * 1_000));
+  const suites = [normal('slow', 90), normal('quick', 10), exclusive, normal('later', 80)];
+  const [left] = await Promise.all([runWithin(suites, () => (end - Date.now()) / 1_000, run), vi.runAllTimersAsync()]);
+  expect(left).toEqual([exclusive]);
 });
