@@ -126,7 +126,7 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
       access.cluster.logins.forget();
       const accepted = ['--yes', '--accept-loss', '--json', '--lost', leader, follower];
       const { result, killed: moments } = await killed('recover', 'quorum', lab.environment, ...accepted);
-      // This step is so short that the operation can end between its start and the kill.
+      // If it is killed just after its effect, this step is not repeated, and so is never journaled as done.
       expect(moments.at(-1)).toMatch(/^forget-lost (started|done)$/);
       if (result) expect(result).toMatchObject({ node: survivor, lost: [leader, follower] });
       await lab.deploy();

@@ -11,7 +11,10 @@ import { signal } from './process-tree.js';
 export interface RunAgain {
   /** Output of the last run; null when it was killed after its operation had ended, before it printed the result. */
   readonly outcome: Outcome | null;
-  /** Where it was killed, in order: the step, and whether it had begun or was done. */
+  /**
+   * Where it was killed, in order: the step, and whether it had begun or was done. If the operation ended before the
+   * last signal arrived, that signal also counts for the steps in between.
+   */
   readonly killed: readonly string[];
 }
 
@@ -28,6 +31,7 @@ export async function killAtEveryStep(
   options: RunOptions = {},
 ): Promise<RunAgain> {
   const killed: string[] = [];
+  const isNew = (placed: PlacedEntry) => placed.entry.step !== 'operation' && !killed.includes(momentOf(placed));
   let last = (await readLatestOperation(environment.store)).at(-1);
   for (;;) {
     const after = last?.key;
@@ -35,27 +39,37 @@ export async function killAtEveryStep(
     const program = path.join(lab.dir, 'bin/quorate.mjs');
     const { pid, ended } = lab.start(process.execPath, [program, ...args], options);
     void ended.then(() => stop.abort());
+    let isSignalled = false;
     for await (const placed of tailJournal(environment.store, {
       signal: stop.signal,
       interval: 5,
       ...(after && { after }),
     })) {
       last = placed;
-      const { what, step, state } = placed.entry;
-      // The length of a hold grows with the leader's age, so it would be a new moment in every run.
-      const moment = `${what ? inShort(what as AnyStep) : step} ${state}`.replace(/^hold \d+/, 'hold');
-      if (step === 'operation' || killed.includes(moment)) continue;
-      killed.push(moment);
+      if (!isNew(placed)) continue;
+      killed.push(momentOf(placed));
       signal(-pid, 'SIGKILL');
+      isSignalled = true;
       break;
     }
     const outcome = await ended;
+    const entries = await readLatestOperation(environment.store);
+    const hasEnded = entries.some(({ entry }) => entry.step === 'operation' && entry.state === 'done');
+    // The operation has outrun the signal, so no later run reaches its last steps.
+    if (isSignalled && hasEnded) {
+      const outrun = entries.slice(entries.findIndex(({ key }) => key === last?.key) + 1);
+      killed.push(...outrun.filter(isNew).map(momentOf));
+    }
     if (outcome.exitCode === undefined) {
-      const hasEnded = ({ entry }: PlacedEntry) => entry.step === 'operation' && entry.state === 'done';
-      if ((await readLatestOperation(environment.store)).some(hasEnded)) return { outcome: null, killed };
+      if (hasEnded) return { outcome: null, killed };
       continue;
     }
     expect(outcome.exitCode, `${killed.join(', ')}\n${outcome.text}`).toBe(0);
     return { outcome, killed };
   }
+}
+
+function momentOf({ entry: { what, step, state } }: PlacedEntry): string {
+  // The length of a hold grows with the leader's age, so it would be a new moment in every run.
+  return `${what ? inShort(what as AnyStep) : step} ${state}`.replace(/^hold \d+/, 'hold');
 }
