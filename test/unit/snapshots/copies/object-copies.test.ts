@@ -4,8 +4,10 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import {
   CreateBucketCommand,
+  DeleteObjectCommand,
   HeadObjectCommand,
   ListMultipartUploadsCommand,
+  ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
@@ -102,6 +104,11 @@ describe.runIf(EVERYTHING)('on a real server', () => {
       new CreateBucketCommand({ Bucket: 'snapshots', CreateBucketConfiguration: { LocationConstraint: 'eu-west-1' } }),
     );
   }, 600_000);
+  // Snapshots that are taken within the same second have the same id.
+  afterEach(async () => {
+    const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket: 'snapshots' }));
+    for (const { Key } of Contents) await client.send(new DeleteObjectCommand({ Bucket: 'snapshots', Key }));
+  });
   afterAll(async () => {
     client.destroy();
     await server.stop();
