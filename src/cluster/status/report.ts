@@ -198,8 +198,10 @@ function hasSilentHost({ machine: { host, state, refusal }, status }: Observatio
 
 function nodesOf(observation: Observation, voters: ReadonlySet<string>): StatusReport['nodes'] {
   const leaderIndex = observation.observed.cluster?.appliedIndex ?? null;
+  const hasLeader = observation.observed.cluster !== null;
   return observation.nodes.map((node) => {
     const index = node.status?.engine.applied_index ?? null;
+    const left = hasLeft(observation.observed.opState, node.machine.id) && !voters.has(node.machine.id);
     return {
       id: node.machine.id,
       slot: node.machine.slot,
@@ -208,7 +210,7 @@ function nodesOf(observation: Observation, voters: ReadonlySet<string>): StatusR
       ...(node.machine.host !== undefined && { host: node.machine.host }),
       version: node.status?.engine.version ?? null,
       image: node.machine.image,
-      state: stateOf(node, hasLeft(observation.observed.opState, node.machine.id) && !voters.has(node.machine.id)),
+      state: stateOf(node, { left, hasLeader }),
       voter: voters.has(node.machine.id),
       ...(isNonVoter(node.machine.id, observation.observed.opState) && { follower: true as const }),
       ...(node.status?.system && { system: node.status.system }),
@@ -274,12 +276,15 @@ function recoveryProblems({ observed }: Observation, environment: string) {
 
 /**
  * State of a node as operators name it. It is down only if its machine or its engine has stopped. It is unknown if it
- * cannot be reached, or if it is a standby that is cut off from its leader, by its own word (474) or its agent's.
+ * cannot be reached, or if it is a standby that is cut off from its leader, by its own word or its agent's.
  */
-function stateOf({ machine, status }: NodeObservation, left: boolean): NodeState {
+function stateOf(
+  { machine, status }: NodeObservation,
+  { left, hasLeader }: { readonly left: boolean; readonly hasLeader: boolean },
+): NodeState {
   if (machine.state === 'stopped' || machine.state === 'gone') return 'down';
   if (!status) return 'unknown';
-  const { health_code, initialized, sealed, process } = status.engine;
+  const { health_code, initialized, sealed, process, is_leader, leader_address } = status.engine;
   // The engine of a node that has left is not asked.
   if (health_code === null && process === 'running' && left) return 'removed';
   if (health_code === null) return process === 'running' ? 'unknown' : 'down';
@@ -288,6 +293,8 @@ function stateOf({ machine, status }: NodeObservation, left: boolean): NodeState
   if (sealed) return 'sealed';
   if (!SERVING_CODES.has(health_code)) return 'unknown';
   if (health_code === 200) return 'active';
+  // A deposed leader answers like any standby, but forwards no request until it has heard of its successor.
+  if (hasLeader && is_leader === false && leader_address === null) return 'unknown';
   return faultsOf(status).some(({ kind }) => kind !== 'audit') ? 'unknown' : 'standby';
 }
 

@@ -60,7 +60,7 @@ function status(active: boolean, change: Partial<AgentStatus['engine']>, faults:
     version: '1.21.1',
     cluster_id: CLUSTER,
     is_leader: active,
-    leader_address: null,
+    leader_address: 'https://leader.test:8200',
     active_since: null,
     applied_index: 500,
     has_data: true,

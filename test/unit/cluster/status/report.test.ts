@@ -118,6 +118,20 @@ describe('a node', () => {
     expect(codes(observed)).toEqual(['QRT-UNREACHABLE', 'QRT-TOLERANCE']);
   });
 
+  it('that does not know the leader is unknown, although its health code is that of a standby', () => {
+    const observed = report(observationOf({ [C]: { engine: { leader_address: null } } }));
+    expect([stateOf(observed, C), observed.failure_tolerance, observed.healthy]).toEqual(['unknown', 0, false]);
+  });
+
+  it('that knows no leader is a standby while there is none, or if it did not answer that question', () => {
+    const leaderless = { ...running(THREE), cluster: null };
+    expect(stateOf(report(observationOf({ [C]: { engine: { leader_address: null } } }, leaderless)), C)).toBe(
+      'standby',
+    );
+    const unasked = { is_leader: null, leader_address: null };
+    expect(stateOf(report(observationOf({ [C]: { engine: unasked } })), C)).toBe('standby');
+  });
+
   it.each([
     ['sealed', { sealed: true, health_code: 503 }, 'QRT-SEALED'],
     ['removed', { removed: true, sealed: true, health_code: 530 }, 'QRT-REMOVED'],
