@@ -157,7 +157,8 @@ describe.runIf(HAS_RIG)('the service of a team with a shared store', { timeout }
 
   test('starts a node that was stopped, and reports health only after it has seen it', async () => {
     const [standby] = await leaderLast(team);
-    const service = await startService(...'--patience 0.1 --interval 3'.split(' '));
+    // A node that is stopping runs and does not answer, for up to 15 s. With less patience, that would be posted.
+    const service = await startService(...'--patience 0.5 --interval 3'.split(' '));
     await team.run(standby, "systemctl stop 'quorate-*.service'");
     await service.logs(/^prod: applied after \d+ s$.*^prod: healthy again: replaced \w$/ms);
     expect(await team.lab.status()).toMatchObject({ healthy: true, voters: 3 });
