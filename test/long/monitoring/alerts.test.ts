@@ -45,6 +45,12 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
     return nodes.find(({ id }) => id === leader)?.address ?? '';
   };
   const admin = async () => await access.admin(await leading());
+  const createLeases = async () => {
+    const engine = await admin();
+    for (let number = 0; number < 300; number += 1) {
+      await engine.write('auth/token/create', { policies: ['default'], ttl: '1h' });
+    }
+  };
 
   beforeAll(async () => {
     dir = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'));
@@ -82,11 +88,8 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
       }
     });
     await watched.firing(['QuorateLeadershipUnstable']);
-    // For the last test: the node that leads counts leases every five minutes.
-    const engine = await admin();
-    for (let number = 0; number < 300; number += 1) {
-      await engine.write('auth/token/create', { policies: ['default'], ttl: '1h' });
-    }
+    // A head start for the test of leases, because the leader counts them only every five minutes.
+    await createLeases();
   });
 
   test('for an audit log that nobody takes', async () => {
@@ -134,7 +137,13 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
     await watched.silent('QuorateCertificateEnding');
   });
 
-  test('for leases that grow', () => watched.fired('QuorateLeasesGrowing', 6 * MINUTE_MS));
+  test('for leases that grow', { timeout: 13 * MINUTE_MS }, async () => {
+    // Growth needs an earlier count, and a busy leader may have failed to take one before the head start.
+    const isCounted = async () => (await watched.prometheus.query('quorate_leases')).length > 0 || { not: 'no count' };
+    await until('leases are counted', isCounted, 6 * MINUTE_MS);
+    await createLeases();
+    await watched.fired('QuorateLeasesGrowing', 6 * MINUTE_MS);
+  });
 
   test('for an engine that has no room for its audit log', async () => {
     // Each string becomes 76 bytes of the log. The engine takes a thousand of them in a request.
@@ -187,7 +196,7 @@ describe.runIf(WANTED && process.getuid?.() === 0)(
       await watched?.stop();
       await access.close();
       await lab.quorate(['down', lab.environment, '--force']);
-      await execa('umount', [machines]);
+      await execa('umount', ['--lazy', machines]);
       await lab.remove();
     });
 
