@@ -20,6 +20,7 @@ import { PROMETHEUS } from '../../support/monitoring/prometheus.js';
 import { until } from '../../support/until.js';
 
 const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 const NAME = 'vault.example.com';
 const WANTED = PROMETHEUS !== undefined;
 
@@ -132,7 +133,13 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
     const [, follower] = leaderAndFollower(report);
     const address = report.nodes.find(({ id }) => id === follower)?.address ?? '';
     const identity = { machine_id: follower, address, balancer_address: await access.balancer(), names: [NAME] };
-    await giveOldCertificate(access.environment, await access.environment.agent(follower), identity, 10);
+    const agent = await access.environment.agent(follower);
+    const daysLeft = async () =>
+      (Date.parse((await agent.status()).certificate?.not_after ?? '') - Date.now()) / DAY_MS;
+    // The agent checks once a minute. Just after a renewal, the alert has time to fire before the next one.
+    await giveOldCertificate(access.environment, agent, identity, 10);
+    await expect.poll(daysLeft, { timeout: 2 * MINUTE_MS, interval: 500 }).toBeGreaterThan(14);
+    await giveOldCertificate(access.environment, agent, identity, 10);
     expect(await watched.firing(['QuorateCertificateEnding'])).toContain(follower);
     await watched.silent('QuorateCertificateEnding');
   });
