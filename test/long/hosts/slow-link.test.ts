@@ -91,7 +91,11 @@ describe.runIf(HAS_RIG)('three servers behind a slow link', { timeout }, () => {
     const { ca } = await entryOf(rented.access, first.address);
 
     const upgrade = rented.counting(first, () => rented.deploy(servers, 'vault@1.21.4'));
-    const watch = (port: number) => new OldClient(`https://${first.address}:${port}`, ca, '').meetsRemovedNode(upgrade);
+    // On every server, because the node that is removed last may be destroyed before it learns of its removal.
+    const watch = async (port: number) => {
+      const clients = servers.map(({ address }) => new OldClient(`https://${address}:${port}`, ca, ''));
+      return (await Promise.all(clients.map((client) => client.meetsRemovedNode(upgrade)))).includes(true);
+    };
     const [text, clientsPort, oldNodesPort] = await Promise.all([upgrade, watch(8200), watch(8210)]);
     metRemovedNode = { clientsPort, oldNodesPort };
 
