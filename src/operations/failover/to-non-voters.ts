@@ -248,14 +248,19 @@ export function abandon(opState: OperationState, takeover: TakeoverRecord): JobS
     step: { type: 'declare-lost', node: takeover.node },
     reason: 'it was to take the cluster over; the other followers start again, and the failover begins again',
     run: async (ctx) => {
-      const { platform } = ctx.access;
-      const answering = (await observeNodes(platform, ctx.spec)).filter(({ status }) => status !== null);
+      const answering = (await observeNodes(ctx.access.platform, ctx.spec)).filter(({ status }) => status !== null);
       const others = answering.filter(({ machine: { id } }) => members.includes(id) && isNonVoter(id, before));
-      for (const { machine, status } of others) {
-        if (status?.engine.process !== 'running') await (await platform.agent(machine.id)).recover('off');
-        await awaitUnsealed(ctx, machine.id);
-      }
+      for (const { machine } of others) await resume(ctx, machine.id);
       await remember(ctx, (present) => ({ ...present, ...before }));
     },
   };
+}
+
+/** Starts and unseals the engine that a takeover has halted. One that runs is not restarted: it may have shares. */
+async function resume(ctx: StepContext, node: string): Promise<void> {
+  // An engine that is still stopping counts as running. The agent makes this change only after that stop.
+  await configure(ctx, node);
+  const agent = await ctx.access.platform.agent(node);
+  if ((await agent.status()).engine.process !== 'running') await agent.recover('off');
+  await awaitUnsealed(ctx, node);
 }

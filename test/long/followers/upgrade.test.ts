@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OpStateStore } from '../../../src/cluster/index.js';
 import { readLatestOperation, tailJournal } from '../../../src/state/index.js';
 import { idsOf, Sites } from '../../support/followers/sites.js';
+import { freezeEngine } from '../../support/labs/machines.js';
 import { SteadyWrites } from '../../support/labs/steady-writes.js';
 
 describe('a non-voter of a cluster with the Shamir seal', () => {
@@ -62,7 +63,13 @@ describe('a non-voter of a cluster with the Shamir seal', () => {
     expect((await lab.status()).problems[0]).toMatchObject({ code: 'QRT-FAILOVER-UNDERWAY' });
     await driver.destroy(chosen);
 
-    const result = await sites.toFollowers();
+    // Its takeover halts the other engines, and one may still be stopping. A frozen one takes 15 s.
+    const [slow = ''] = idsOf(first).filter((id) => id !== chosen);
+    const agent = await access.environment.agent(slow);
+    await agent.recover('off');
+    const [, result] = await freezeEngine(access, slow, () =>
+      Promise.all([agent.recover('halted'), sites.toFollowers()]),
+    );
     expect(result).toMatchObject({ cluster_id });
     expect(result.voters.toSorted()).toEqual(idsOf(first).filter((id) => id !== chosen));
     await lab.deploy();
