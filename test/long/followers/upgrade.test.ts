@@ -67,11 +67,11 @@ describe('a non-voter of a cluster with the Shamir seal', () => {
     const [slow = ''] = idsOf(first).filter((id) => id !== chosen);
     const agent = await access.environment.agent(slow);
     await agent.recover('off');
-    const [, result] = await freezeEngine(access, slow, () =>
-      Promise.all([agent.recover('halted'), sites.toFollowers()]),
-    );
-    expect(result).toMatchObject({ cluster_id });
-    expect(result.voters.toSorted()).toEqual(idsOf(first).filter((id) => id !== chosen));
+    await freezeEngine(access, slow, async () => {
+      const [, result] = await Promise.all([agent.recover('halted'), sites.toFollowers()]);
+      expect(result).toMatchObject({ cluster_id });
+      expect(result.voters.toSorted()).toEqual(idsOf(first).filter((id) => id !== chosen));
+    });
     await lab.deploy();
     expect(await sites.expectLedBy('first')).toMatchObject({ voters: 3 });
   });
