@@ -7,6 +7,7 @@ import {
   type BucketProbeRequest,
   daysKept,
   isService,
+  QuorateError,
   reasonOf,
   runOptions,
   type SnapshotStorage,
@@ -43,10 +44,24 @@ export async function verifyBucket(
   return true;
 }
 
-/** Terraform keeps the settings of the storage that a platform creates. */
-function isUsersBucket({ bucket, service, endpoint }: SnapshotStorage, environment: string): boolean {
+/** As {@link verifyBucket}, once the stack's own nodes are running. @throws QuorateError also if none of them answers */
+export async function assertBucketVerified(...what: Parameters<typeof verifyBucket>): Promise<void> {
+  if (await verifyBucket(...what)) return;
+  throw new QuorateError(
+    'QRT-SNAPSHOT-STORAGE',
+    'no node could verify that the bucket protects the backups',
+    `The cluster is deployed. Check its nodes with \`quorate status ${what[0].name}\`, and deploy again.`,
+  );
+}
+
+/** Terraform keeps the settings of the storage that a platform creates, and the role with which nodes use it. */
+function isUsersBucket(storage: SnapshotStorage, environment: string): boolean {
+  const { bucket, service, endpoint, prefix, kms_key_id, credentials_id, credentials_file } = storage;
   if (bucket === undefined || service !== undefined) return false;
-  return endpoint !== null || bucket.replace(/-\d{12}$/, '-ACCOUNT') !== `quorate-${environment}-snapshots-ACCOUNT`;
+  const hasOurName = bucket.replace(/-\d{12}$/, '-ACCOUNT') === `quorate-${environment}-snapshots-ACCOUNT`;
+  const hasOurSettings = endpoint === null && prefix === '' && kms_key_id !== null;
+  const usesRole = credentials_id === undefined && credentials_file === null;
+  return !(hasOurName && hasOurSettings && usesRole);
 }
 
 /** The reply of the first node that can probe. Only the stack's own members count: an old one may have other credentials. */

@@ -9,7 +9,7 @@ import {
 } from '../../cluster/index.js';
 import { assertCurrentStore, type Environment } from '../../environment/index.js';
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
-import { verifyBucket } from '../../operations/deploy/bucket-protection.js';
+import { assertBucketVerified, verifyBucket } from '../../operations/deploy/bucket-protection.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
 import {
   namespaceRiskToPlan,
@@ -177,7 +177,7 @@ async function apply(
     await identify(environment, config, provider.run.mark);
     await keepFor(environment, progress);
     // In a rolling replacement, no new agent was running before.
-    if (!isVerified) await verifyBucket(environment, config, prior, progress);
+    if (!isVerified) await assertBucketVerified(environment, config, prior, progress);
     return { cluster_id: clusterIdOf(observation, config), ...unplanned(planned) };
   } finally {
     if (!signal.aborted) await claimMembers(environment, config);

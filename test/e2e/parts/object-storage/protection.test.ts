@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Environment, openEnvironment } from '../../../../src/environment/index.js';
 import { copiesOf } from '../../../../src/environment/snapshot-copies.js';
 import { openBucket, probeProtection } from '../../../../src/object-storage/index.js';
-import { verifyBucket } from '../../../../src/operations/deploy/bucket-protection.js';
+import { assertBucketVerified, verifyBucket } from '../../../../src/operations/deploy/bucket-protection.js';
 import { policyFor } from '../../../../src/operations/deploy/bucket-settings.js';
 import { probeBucket } from '../../../../src/operations/set-up/probe-bucket.js';
 import { DEFAULT_RETENTION, type SnapshotStorage } from '../../../../src/schema/index.js';
@@ -166,6 +166,27 @@ describe('a deploy', () => {
         () => undefined,
       ),
     ).toBe(false);
+  });
+
+  test('fails if no node has verified the bucket in the end', async () => {
+    const wanted = declared((await guarded()).request.storage);
+    const conclude = (probe: unknown) => assertBucketVerified(withAgents(probe), wanted, wanted, () => undefined);
+    await conclude(probeProtection);
+    await expect(conclude(() => Promise.reject(new Error('no answer')))).rejects.toMatchObject({
+      code: 'QRT-SNAPSHOT-STORAGE',
+      message: expect.stringContaining('no node could verify'),
+    });
+  });
+
+  test("probes the bucket of a stack on AWS once nodes use it with a user's key", async () => {
+    const location = { bucket: 'quorate-prod-snapshots-123456789012', endpoint: null, prefix: '', kms_key_id: 'key' };
+    const own = { ...probeOf(aws.url, 'acme').storage, ...location, credentials_file: null };
+    const asked = async (storage: SnapshotStorage) => {
+      const probe = vi.fn(async () => ({ faults: [] }));
+      await verifyBucket(withAgents(probe), declared(storage), null, () => undefined);
+      return probe.mock.calls.length;
+    };
+    expect([await asked(own), await asked({ ...own, credentials_file: '/etc/key' })]).toEqual([0, 1]);
   });
 });
 
