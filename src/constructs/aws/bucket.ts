@@ -25,6 +25,8 @@ export interface BucketProps {
   readonly isProtected: boolean;
   readonly name: string;
   readonly keyArn: string;
+  /** The keys without which its objects are useless. A destroy that fails at the bucket does not reach them. */
+  readonly neededKeys: readonly KmsKey[];
   /** The only current objects that expire: those below this prefix, after so many days. */
   readonly expiry: { readonly prefix: string; readonly days: number };
   /** Days for which a deleted or overwritten object has to be restorable. */
@@ -39,6 +41,7 @@ export function protectedBucket(scope: Construct, id: string, props: BucketProps
   const bucket = new S3Bucket(scope, `bucket-${id}`, {
     bucket: name,
     lifecycle: { preventDestroy: isProtected },
+    dependsOn: [...props.neededKeys],
   });
   pinned(bucket, id);
   const of = { bucket: bucket.id };

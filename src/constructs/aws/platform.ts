@@ -108,7 +108,7 @@ export class AwsPlatform implements Platform {
     const node = new NodeRole(scope, `quorate-${environment}-${region}`);
     const keys = { account, breakGlassRole, environment, isProtected, renewsPolicy };
     const seal = this.#seal(scope, request, node, keys);
-    const stores = this.#stores(scope, request, node, keys);
+    const stores = this.#stores(scope, request, node, keys, seal.key);
 
     const { network, access, facade } = connected;
     const entrance = { vpcId: network.vpcId, isProtected, port, isNamed };
@@ -248,11 +248,17 @@ export class AwsPlatform implements Platform {
     node.mayUnseal(key.arn);
     if (this.props.sealReplicaRegion) replicaOf(scope, 'seal', key, this.props.sealReplicaRegion, owner);
     const stanza = { type: 'awskms', region, kmsKeyId: key.arn } as const;
-    return { stanza, keyArns: [key.arn], keyId: `alias/${alias}` };
+    return { stanza, key, keyArns: [key.arn], keyId: `alias/${alias}` };
   }
 
   /** Creates buckets for copies of snapshots and for audit logs, unless the stack names its own. */
-  #stores(scope: Construct, { snapshots, environment }: PlacementRequest, node: NodeRole, keys: Keys) {
+  #stores(
+    scope: Construct,
+    { snapshots, environment }: PlacementRequest,
+    node: NodeRole,
+    keys: Keys,
+    sealKey?: KmsKey,
+  ) {
     const { region, auditDays = 0 } = this.props;
     const ownSnapshots = snapshots?.storage === null;
     if (keys.isProtected && !ownSnapshots) protectFormerBucket(scope, 'snapshots');
@@ -278,6 +284,7 @@ export class AwsPlatform implements Platform {
         name: bucketName(keys, id),
         isProtected: owner.isProtected,
         keyArn: key.arn,
+        neededKeys: sealKey ? [key, sealKey] : [key],
         ...periods,
       });
     const storage = ownSnapshots

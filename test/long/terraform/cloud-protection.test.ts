@@ -236,6 +236,14 @@ describe.runIf(HAS_PROVIDER)('keys and buckets on AWS that an earlier release de
     for (const address of kept) expect(text).toContain(refused(address));
   });
 
+  test('a destroy reaches the keys only after the buckets, which fail while they have objects', async () => {
+    await declare({ snapshots: Snapshots.every('1h'), deletionProtection: false }, { auditDays: 30 });
+    const graph = await stack.succeeds('graph', '-type=plan');
+    const needs = (from: string, to: string) => graph.includes(`${from} (expand)" -> "[root] ${to} (expand)"`);
+    for (const bucket of ['aws_s3_bucket.snapshots', 'aws_s3_bucket.audit'])
+      expect([needs(bucket, 'aws_kms_key.seal'), needs(bucket, 'aws_kms_key.stores')], bucket).toEqual([true, true]);
+  });
+
   test('a cluster keeps its key without deletion protection too', async () => {
     const { seal } = spec(THREE);
     const own = { ...seal, type: 'awskms', region, kms_key_id: 'arn:aws:kms:eu-west-1:123456789012:key/seal' } as const;
