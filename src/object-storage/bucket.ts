@@ -81,3 +81,23 @@ export function inByteOrder(keys: readonly string[], after = ''): string[] {
   const order = (one: string, other: string) => Buffer.compare(Buffer.from(one), Buffer.from(other));
   return keys.filter((key) => order(key, after) > 0).sort(order);
 }
+
+/**
+ * Writes an object unless its key is taken. Not every server knows that condition; there, keys must never be reused.
+ *
+ * @returns false if the key is taken
+ */
+export async function writeUnlessTaken(
+  bucket: Bucket,
+  write: (condition?: { readonly absent: true }) => Promise<unknown>,
+): Promise<boolean> {
+  try {
+    await write({ absent: true });
+  } catch (error) {
+    const refusal = bucket.refusalOf(error);
+    if (refusal === 'condition') return false;
+    if (refusal !== 'unsupported') throw error;
+    await write();
+  }
+  return true;
+}

@@ -3,7 +3,14 @@ import { posix } from 'node:path';
 import type { Stats } from 'ssh2';
 import { hexSha256 } from '../../lib/checksum.js';
 import type { RemoteDir } from '../../protocol/index.js';
-import type { Bucket, Condition, Credentials, Refusal, UploadedFile } from '../bucket.js';
+import {
+  type Bucket,
+  type Condition,
+  type Credentials,
+  inByteOrder,
+  type Refusal,
+  type UploadedFile,
+} from '../bucket.js';
 import { SftpConnection, STATUS, statusOf } from './connection.js';
 import {
   type Content,
@@ -85,19 +92,18 @@ export class SftpBucket implements Bucket {
 
   async list(prefix: string, after = ''): Promise<string[]> {
     const connection = await this.#open();
-    const below = async (dir: string): Promise<string[]> => {
-      const keys: string[] = [];
+    const keys: string[] = [];
+    const collect = async (dir: string): Promise<void> => {
       for (const { filename, attrs } of await entriesOf(connection, this.#pathOf(dir))) {
         const key = `${dir}${filename}`;
         if (!key.startsWith(prefix) || isDraft(filename)) continue;
         if (isLockedAway(attrs) || key.split('/').length > DEEPEST) continue;
-        keys.push(...(attrs.isDirectory() ? await below(`${key}/`) : [key]));
+        if (attrs.isDirectory()) await collect(`${key}/`);
+        else keys.push(key);
       }
-      return keys;
     };
-    const order = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
-    const keys = await below(prefix.slice(0, prefix.lastIndexOf('/') + 1));
-    return keys.filter((key) => order(key, after) > 0).sort(order);
+    await collect(prefix.slice(0, prefix.lastIndexOf('/') + 1));
+    return inByteOrder(keys, after);
   }
 
   refusalOf(error: unknown): Refusal | undefined {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { tryParseJson } from '../../lib/json.js';
-import type { Bucket, Credentials } from '../../object-storage/bucket.js';
+import { type Bucket, type Credentials, writeUnlessTaken } from '../../object-storage/bucket.js';
 import { openBucket } from '../../object-storage/open.js';
 import {
   QuorateError,
@@ -134,15 +134,8 @@ export class ObjectCopies implements SnapshotCopies {
     assertSame: (key: string) => Promise<void>,
   ): Promise<void> {
     await this.tell(`write ${key}`, async () => {
-      try {
-        await write(key, { absent: true });
-      } catch (error) {
-        const refusal = this.bucket.refusalOf(error);
-        // Not every server knows this condition. It is not essential, because keys are never used twice.
-        if (refusal === 'unsupported') return void (await write(key));
-        if (refusal !== 'condition') throw error;
-        await assertSame(key);
-      }
+      const isWritten = await writeUnlessTaken(this.bucket, (condition) => write(key, condition));
+      if (!isWritten) await assertSame(key);
     });
   }
 
