@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { storageCredentials } from '../custody/index.js';
+import { mapLimited } from '../lib/index.js';
 import { type Bucket, openBucket, putAuditFile, withOriginals } from '../object-storage/index.js';
 import {
   AUDIT_ARCHIVE_DIR,
@@ -8,6 +9,7 @@ import {
   type AuditFileName,
   auditNameAt,
   parseAuditName,
+  reasonOf,
   type SnapshotStorage,
 } from '../schema/index.js';
 import type { EnvironmentStore } from '../state/index.js';
@@ -22,7 +24,8 @@ const DAY_MS = 86_400_000;
 /** A file of the archive, which is downloaded only on demand. */
 export interface ArchivedFile extends AuditFileName {
   readonly name: string;
-  read(): Promise<Uint8Array>;
+  /** The same for all files of a place, which it reads best in groups. */
+  readonly source: Pick<AuditDirectory, 'read'>;
 }
 
 /** One of the two places in which an environment's audit log outlives its nodes. */
@@ -82,7 +85,7 @@ export class AuditArchive {
       const dir = await directory();
       return (await dir.list(auditNameAt(since))).flatMap((name) => {
         const parsed = parseAuditName(name);
-        return parsed?.environment === this.environment.name ? [{ ...parsed, name, read: () => dir.read(name) }] : [];
+        return parsed?.environment === this.environment.name ? [{ ...parsed, name, source: dir }] : [];
       });
     };
     return { location, list, add: async (file) => await (await directory()).add(file) };
@@ -93,11 +96,11 @@ function inStore(store: EnvironmentStore): AuditDirectory {
   return {
     list: async (after) =>
       (await store.list(STORE_DIR, { after: `${STORE_DIR}${after}` })).map((key) => key.slice(STORE_DIR.length)),
-    read: async (name) => {
+    read: eachBy(async (name) => {
       const value = await store.get(`${STORE_DIR}${name}`);
       if (value === undefined) throw new Error('it was deleted');
       return value.body;
-    },
+    }),
     add: async ({ name, body }) => void (await store.put(`${STORE_DIR}${name}`, body)),
   };
 }
@@ -107,7 +110,11 @@ function inBucket(bucket: Bucket, { prefix }: SnapshotStorage): AuditDirectory {
   const originals = withOriginals(bucket);
   return {
     list: async (after) => (await originals.list(dir, `${dir}${after}`)).map((key) => key.slice(dir.length)),
-    read: async (name) => await buffer((await originals.get(`${dir}${name}`)).body),
+    read: eachBy(async (name) => await buffer((await originals.get(`${dir}${name}`)).body)),
     add: (file) => putAuditFile(bucket, prefix, file),
   };
+}
+
+function eachBy(read: (name: string) => Promise<Uint8Array>): AuditDirectory['read'] {
+  return (names) => mapLimited(names, (name) => read(name).catch((error: unknown) => new Error(reasonOf(error))));
 }

@@ -8,6 +8,8 @@ import type { Environment } from './environment.js';
 
 /** An agent keeps eight rotated files, and two more while it may not delete any. */
 const ROTATED = 10;
+/** The size of those eight. From then on, a rotation deletes the oldest lines. */
+export const FULL_LOG_BYTES = 8 * 32 * 1024 ** 2;
 /** For one file of 32 MiB. A disk that hangs never answers. */
 const READ_MS = 120_000;
 const NEWLINE = 0x0a;

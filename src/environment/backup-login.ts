@@ -27,7 +27,8 @@ export async function recordBackupLogin(store: EnvironmentStore, login: BackupLo
 export interface AuditDirectory {
   /** The names that sort after this text. */
   list(after: string): Promise<readonly string[]>;
-  read(name: string): Promise<Uint8Array>;
+  /** In the order of the names; an error stands for a file that cannot be read. */
+  read(names: readonly string[]): Promise<(Uint8Array | Error)[]>;
   /** Can be repeated. */
   add(file: AuditFile): Promise<void>;
 }
@@ -59,7 +60,16 @@ export function auditOnServer({ host, directory }: BackupLogin, account: string,
       const script = `names=$(ls)\nprintf '%s\\n' "$names" | LC_ALL=C awk -v after=${quotedWord(after)} '$0 "" > after ""'`;
       return (await run('list the audit log', script)).split('\n').filter(Boolean);
     },
-    read: async (name) => Buffer.from(await run('read the audit log', `base64 < ${quotedWord(name)}`), 'base64'),
+    read: async (names) => {
+      const script = `for name in ${names.map(quotedWord).join(' ')}; do
+  if base64 -w 0 -- "$name" 2>&1; then echo ' read'; fi
+done`;
+      const lines = (await run('read the audit log', script)).split('\n');
+      return names.map((_, index) => {
+        const line = lines[index] ?? '';
+        return line.endsWith(' read') ? Buffer.from(line.slice(0, -' read'.length), 'base64') : new Error(line);
+      });
+    },
     add: async ({ name, body }) => {
       const [file, draft] = [quotedWord(name), `.${randomBytes(8).toString('hex')}.part`];
       const script = `umask 377

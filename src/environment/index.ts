@@ -1,5 +1,5 @@
 export { type ArchivedFile, AuditArchive } from './audit-archive.js';
-export { unarchivedAudit } from './audit-sources.js';
+export { FULL_LOG_BYTES, unarchivedAudit } from './audit-sources.js';
 export { recordBackupLogin } from './backup-login.js';
 export { observeCluster, observeWithSettings, withCluster } from './cluster-access.js';
 export { clusterPlatform, drain } from './cluster-platform.js';

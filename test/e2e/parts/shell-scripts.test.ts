@@ -257,7 +257,11 @@ async function setUpProduction(): Promise<void> {
   const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
   const audit = auditOnServer({ host: HOST, directory: PATH }, 'backup', project);
   await settle(
-    ...[audit.list('2027'), audit.read('a.log.gz'), audit.add({ name: 'a.log.gz', body: Buffer.from('a') })],
+    ...[
+      audit.list('2027'),
+      audit.read(['a.log.gz', 'b.log.gz']),
+      audit.add({ name: 'a.log.gz', body: Buffer.from('a') }),
+    ],
     ...[backups.list(), backups.preserve(manifest, partial({})), (await backups.archive(manifest)).toArray()],
     assertLost({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'], lost: [] }),
     checkOutsideHosts(partial({ configuration, project })),

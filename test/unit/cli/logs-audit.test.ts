@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { logsCommand } from '../../../src/cli/logs.js';
@@ -85,6 +85,20 @@ describe('quorate logs --audit', () => {
     }
     const found = await call(logsCommand, dirname(root), ['lab', '--audit']);
     expect([found.exitCode, pathsOf(found)], found.stderr).toEqual([0, ['a', 'b']]);
+  });
+
+  test('fails if a node has deleted entries of the period, and has no place for backups', async () => {
+    const { root, driver, spec: machine } = await checkout();
+    await writeSpec(openEnvironment(dirname(root), 'lab').store, spec(THREE, { environment: 'lab' }));
+    const { id, home } = await driver.create(await machine('a'));
+    const line = auditLine(day(10), 'old', { error: 'x'.repeat(1024 ** 2) });
+    writeFileSync(join(home, 'logs/audit.log.1'), line.repeat(32));
+    const logs = (since: string) => call(logsCommand, dirname(root), ['lab', '--since', since, '--path', 'none']);
+    expect((await logs('2026-11-09')).exitCode).toBe(0);
+    for (let number = 2; number <= 8; number += 1)
+      copyFileSync(join(home, 'logs/audit.log.1'), join(home, `logs/audit.log.${number}`));
+    const { exitCode, stderr } = await logs('2026-11-09');
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`${id} has kept its log only from ${day(10)} on`)]);
   });
 
   test.for(['--since yesterday', '--since 2026-02-30', '--since 1h --until 2h', '--audit --follow'])(

@@ -58,7 +58,9 @@ describe.runIf(HAS_ROOT_SSHD)('audit logs through the login to a server', () => 
     expect(readdirSync(join(directory, 'audit'))).toEqual([older.name, newer.name]);
     expect(statSync(join(directory, 'audit', newer.name))).toMatchObject({ uid: ACCOUNT.id, mode: 0o100400 });
     expect(await archive.list('20270102T000000Z')).toEqual([newer.name]);
-    expect(pathsIn([await archive.read(newer.name)])).toEqual(['2027-01-03']);
+    const [first, missing, last] = await archive.read([older.name, 'missing', newer.name]);
+    expect(pathsIn([first, last] as Uint8Array[])).toEqual(['2027-01-01', '2027-01-03']);
+    expect(String(missing)).toContain('No such file');
   });
 
   test('that login is used when the port for the nodes cannot be reached', async () => {
