@@ -24,7 +24,7 @@ import type { Job, JobStep, Preparation } from '../job/job.js';
  * its unseal shares. The cluster itself is not touched.
  *
  * @param ask asks people for as many shares as are needed; they stay in the memory of this process
- * @throws QuorateError `QRT-ESCROW-NEEDLESS`, `QRT-FENCE` or `QRT-WRONG-SHARE`; nothing is in escrow then
+ * @throws QuorateError `QRT-ESCROW-NEEDLESS`, `QRT-REKEY-WAITS`, `QRT-FENCE` or `QRT-WRONG-SHARE`; nothing is in escrow then
  */
 export function escrowJob(
   environment: Environment,
@@ -32,8 +32,9 @@ export function escrowJob(
 ): Preparation<SnapshotManifest> {
   return async (context): Promise<Job<SnapshotManifest>> => {
     const { access, spec } = context;
-    const { seal, shares: all, threshold } = await confirmedKeys(access, spec);
+    const { seal, shares: all, threshold, pending } = await confirmedKeys(access, spec);
     if (seal === 'shamir') throw needless(spec);
+    if (pending) throw duringRekey(spec);
     assertLed(await contextOnceLed(context));
     if (spec.seal.type === 'shamir') throw needless(spec);
     assertUsable(runtimeConfigurationOf(spec).seal);
@@ -72,6 +73,15 @@ export function escrowJob(
       },
     };
   };
+}
+
+/** The rekey may have replaced the root key already, and the former shares would open a snapshot with the new one. */
+function duringRekey({ environment }: ClusterSpec): QuorateError {
+  return new QuorateError(
+    'QRT-REKEY-WAITS',
+    'new shares wait for their verification, and the former ones would open this snapshot',
+    `Each new holder runs \`quorate keys verify ${environment}\`. Then run this command again.`,
+  );
 }
 
 /** The shares of a lab; null where people hold them. */

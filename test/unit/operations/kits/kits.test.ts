@@ -118,6 +118,24 @@ test('an offboarding needs exactly one holder, waits until the stack has dropped
   await expect(offboardingOf(environment, spec, 'bob', true)).rejects.toThrow('of Carol is not finished');
 });
 
+test('an offboarding whose record is damaged does not count as finished', async () => {
+  const { environment, spec } = await team();
+  await environment.store.put('cluster/offboarding', Buffer.from('{'));
+  await expect(offboardingOf(environment, spec, 'bob', true)).rejects.toThrow('cluster/offboarding');
+});
+
+test('an export that cannot write the kits fails, and says that the shares are written', async () => {
+  const { dir, environment, exported } = await team();
+  await exported();
+  await environment.store.put('keys/kits', Buffer.from('{'));
+  await environment.store.put('working/keys/kits', Buffer.from('{'));
+  const { exitCode, stderr } = await call(keysCommand, dir, ['export', 'test', '--to', await temporaryDir()]);
+  expect([exitCode, stderr]).toEqual([
+    1,
+    expect.stringMatching(/QRT-KIT: the shares are written to .*no recovery kits/),
+  ]);
+});
+
 test('a store that cannot be read counts as lost only if the operator says so, and a readable one never', async () => {
   const { dir, environment } = await team();
   const search = (...lost: string[]) =>
