@@ -12,7 +12,7 @@ import {
   sharedStateOf,
   terraformLockHolder,
 } from '../environment/index.js';
-import { type CommandIO, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO } from '../lib/index.js';
 import { takeDown } from '../operations/destroy/take-down.js';
 import { QuorateError } from '../schema/index.js';
 import { currentHolder, DiskStore } from '../state/index.js';
@@ -90,12 +90,13 @@ const DIRECTORY = 'data, keys and state';
 
 async function inventory({ driver, name, paths, store }: Environment): Promise<string> {
   // An unreadable record must not stop the removal, which continues with the records that it can read.
-  const machines = (await driver.list(name).catch(() => [])).length;
+  const machines = await driver.list(name).catch(() => null);
   const balancer = await findBalancer(paths.root, name).catch(() => null);
   // A clone of the project has no directory of the environment, and deletes the store that operators share all the same.
   const isShared = !(store instanceof DiskStore) && (await store.list('working/')).length > 0;
   return [
-    ...(machines > 0 ? [`${machines} machine${machines === 1 ? '' : 's'}`] : []),
+    ...(machines === null ? ['machines whose records cannot be read'] : []),
+    ...(machines?.length ? [counted(machines.length, 'machine')] : []),
     ...(balancer ? ['load balancer'] : []),
     ...(existsSync(paths.home) ? [DIRECTORY] : []),
     ...(isShared ? [`shares and keys of all operators in ${store.location}`] : []),

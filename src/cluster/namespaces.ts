@@ -103,12 +103,18 @@ async function childrenOf(root: EngineClient, parent: string) {
 }
 
 /** Which namespaces a change of the leader would seal; null for none. */
-export function namespaceRisk(namespaces: readonly SealableNamespace[]): Risk | null {
+export function namespaceRisk(namespaces: readonly SealableNamespace[] | null): Risk | null {
+  const code = 'QRT-RISK-NAMESPACE-SEAL';
+  if (namespaces === null)
+    return {
+      code,
+      message: 'The namespaces could not be read. If leadership moves, every one with its own seal is sealed.',
+    };
   const open = namespaces.filter(({ sealed }) => !sealed).map(({ path }) => path);
   if (open.length === 0) return null;
   const named = [...open.slice(0, NAMED), ...(open.length > NAMED ? [`${open.length - NAMED} more`] : [])].join(', ');
   return {
-    code: 'QRT-RISK-NAMESPACE-SEAL',
+    code,
     message: `If leadership moves, every namespace with its own seal is sealed: ${named}. Their clients get 503 until their key holders run \`bao namespace unseal\`.`,
   };
 }
@@ -118,8 +124,6 @@ export async function namespaceWarning(context: JobContext): Promise<string | nu
   if (!engineCapabilities(context.spec.engine).sealableNamespaces) return null;
   const address = await activeAddress(context).catch(() => null);
   const namespaces = address === null ? [] : await sealableAt(context.access, address);
-  if (namespaces === null)
-    return 'QRT-RISK-NAMESPACE-SEAL: The namespaces could not be read. If leadership moves, every one with its own seal is sealed.';
   const risk = namespaceRisk(namespaces);
   return risk && `${risk.code}: ${risk.message}`;
 }

@@ -133,7 +133,7 @@ export async function namespaceRiskToPlan(environment: Environment): Promise<Ris
   if (!spec || !access || !engineCapabilities(spec.engine).sealableNamespaces) return null;
   const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
   try {
-    return namespaceRisk((await sealableNamespaces(view, await observe(view, spec, NO_OP_STATE))) ?? []);
+    return namespaceRisk(await sealableNamespaces(view, await observe(view, spec, NO_OP_STATE)));
   } finally {
     await view.logins.close();
   }

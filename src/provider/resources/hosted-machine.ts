@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { OpStateStore, readSpec } from '../../cluster/index.js';
-import { drain, type Environment, noteImage, staleNode, updateMonitoring } from '../../environment/index.js';
+import { drain, type Environment, noteImage, staleNode } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
 import { assertMayCertify } from '../../operations/certificates/rollover.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
@@ -18,6 +18,7 @@ import { isKnownAs } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { needsRepair, repairServer, staleNodesIn } from '../stale-nodes.js';
 import { assertMayStop } from '../stop-guard.js';
+import { tellMonitoring } from '../tell-monitoring.js';
 import { declarationOf, replacedTooEarly, unsavedMachine } from '../unsaved-machine.js';
 import { bakeOnDemand } from './image.js';
 
@@ -177,7 +178,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       await concludeDissolution(environment, signal);
     }
     const left = (await hosting.tidy(signal)).find(({ id }) => id === prior.id);
-    await updateMonitoring(environment).catch(() => undefined);
+    await tellMonitoring(environment, warn);
     if (left === undefined) return progress(`machine ${prior.id} is gone`);
     if (await recordFailedWipe(environment, prior.id, signal))
       warn(`${prior.id} may still have the key of the seal`, 'The next deploy rotates the key.');

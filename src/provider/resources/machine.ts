@@ -1,5 +1,5 @@
 import { isNonVoter, OpStateStore, readSpec } from '../../cluster/index.js';
-import { drain, type Environment, noteImage, updateMonitoring } from '../../environment/index.js';
+import { drain, type Environment, noteImage } from '../../environment/index.js';
 import { assertSamePlatform } from '../../operations/deploy/unchangeable.js';
 import { concludeDissolution, isInitializing } from '../../operations/destroy/dissolve.js';
 import { DEFAULT_LIMITS } from '../../schema/index.js';
@@ -7,6 +7,7 @@ import { quorateMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
 import { defineResource } from '../deployment.js';
 import { assertMayStop } from '../stop-guard.js';
+import { tellMonitoring } from '../tell-monitoring.js';
 
 /** A machine of the local platform. One that stopped is replaced; one that does not answer is kept (law 9). */
 export const machine = defineResource(quorateMachine).handledBy({
@@ -36,7 +37,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     if (config.role === 'member')
       warn(`${prior.id} has stopped`, 'It is replaced: its peer leaves the cluster once the new machine has joined.');
   },
-  create: async ({ provider, config, signal, progress }) => {
+  create: async ({ provider, config, signal, progress, warn }) => {
     const environment = await provider.usableHere(config.environment);
     const { driver, paths } = environment;
     await provider.afterTheFirst();
@@ -52,7 +53,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     );
     provider.run.created.add(id);
     if (config.role === 'member') await noteImage(paths, config.image);
-    await tellMonitoring(environment);
+    await tellMonitoring(environment, warn);
     progress(`machine ${id} answers on ${address}`);
     return { id, address };
   },
@@ -68,7 +69,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     if (state === 'gone') return null;
     return { status: state === 'stopped' && (await isWorthStarting(environment, prior.id)) ? 'halted' : state };
   },
-  delete: async ({ provider, prior, signal, progress }) => {
+  delete: async ({ provider, prior, signal, progress, warn }) => {
     const environment = provider.environment(prior.environment);
     // The replacement has adopted this very machine, because no deploy had claimed it yet.
     if (provider.run.created.has(prior.id)) return;
@@ -76,7 +77,7 @@ export const machine = defineResource(quorateMachine).handledBy({
     if (prior.role === 'member') await drain(environment, prior.id);
     await environment.driver.destroy(prior.id, signal);
     if (prior.role === 'member') await concludeDissolution(environment, signal);
-    await tellMonitoring(environment);
+    await tellMonitoring(environment, warn);
     progress(`machine ${prior.id} is gone`);
   },
 });
@@ -85,11 +86,6 @@ export const machine = defineResource(quorateMachine).handledBy({
 async function claimEstablished({ driver, store }: Environment): Promise<void> {
   const { established } = await new OpStateStore(store).read();
   await Promise.all((established ?? []).map((id) => driver.claim(id)));
-}
-
-/** A failure here does not fail the machine; the next operation tries again. */
-async function tellMonitoring(environment: Environment): Promise<void> {
-  await updateMonitoring(environment).catch(() => undefined);
 }
 
 /** Whether to start a stopped machine again, because its disk may have the only copy of the cluster or of its keys. */

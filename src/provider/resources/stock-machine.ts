@@ -1,4 +1,4 @@
-import { drain, operatorKey, updateMonitoring } from '../../environment/index.js';
+import { drain, operatorKey } from '../../environment/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { stockMachines } from '../../platforms/index.js';
 import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
@@ -6,6 +6,7 @@ import { quorateStockMachine } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
+import { tellMonitoring } from '../tell-monitoring.js';
 
 /** Sets another provider's server up. Terraform destroys the server only after this resource, which guards it. */
 export const stockMachine = defineResource(quorateStockMachine).handledBy({
@@ -21,17 +22,17 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
       `It would not be set up. If the first one was deleted, \`quorate deploy ${prior.environment}\` replaces it. To replace one that runs, name its quorate_generation in -replace.`,
     );
   },
-  create: async ({ provider, config, signal, progress }) => {
+  create: async ({ provider, config, signal, progress, warn }) => {
     const environment = await provider.usable(config.environment);
     const { privateKey: sshKey } = await operatorKey(environment.working);
     const architecture = config.architecture ?? USUAL_ARCHITECTURE;
     await (await stockMachines()).takeOn(environment, config, { sshKey, architecture, signal, progress });
     provider.run.created.add(config.generation);
-    await updateMonitoring(environment).catch(() => undefined);
+    await tellMonitoring(environment, warn);
     return { id: config.generation };
   },
   read: async () => ({}),
-  delete: async ({ provider, prior, signal }) => {
+  delete: async ({ provider, prior, signal, warn }) => {
     // Only this resource is replaced, and its server stays.
     if (provider.run.created.has(prior.id)) return;
     const environment = provider.environment(prior.environment);
@@ -44,7 +45,7 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     }
     await client.release(prior.id);
     if (isListed) await concludeDissolution(environment, signal);
-    await updateMonitoring(environment).catch(() => undefined);
+    await tellMonitoring(environment, warn);
   },
 });
 

@@ -144,3 +144,12 @@ test('in a new clone, refuses while the cluster answers, and never reports it as
     'prod has no cluster in this project: only .quorate/prod was removed\n',
   );
 });
+
+test('names machines whose records are damaged among what it deletes', async () => {
+  const { dir, environment } = await deployedProject({ deletion_protection: false });
+  const home = path.join(environment.paths.home, 'machines/a-00000001');
+  mkdirSync(home, { recursive: true });
+  writeFileSync(path.join(home, 'machine.json'), '{');
+  const { stderr } = await call(downCommand, dir, ['test', '--force']);
+  expect(stderr).toContain('test is gone: machines whose records cannot be read, data, keys and state');
+});

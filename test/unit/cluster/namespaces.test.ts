@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PluginCheck } from '../../../src/cluster/execute/plugin-check.js';
 import type { ClusterAccess } from '../../../src/cluster/index.js';
-import { readNamespaces } from '../../../src/cluster/namespaces.js';
+import { namespaceRisk, readNamespaces } from '../../../src/cluster/namespaces.js';
 import type { Observation } from '../../../src/cluster/observe/observe.js';
 import { type EngineClient, EngineError } from '../../../src/engine/index.js';
 
@@ -47,4 +47,8 @@ test.each([
   const observed = { cluster: { active: 'old', membership: { servers: [{ id: 'old' }] } } };
   const observation = { observed, nodes } as unknown as Observation;
   expect(await new PluginCheck(access).missing(observation, ['new'])).toEqual(['aws (cloud/)']);
+});
+
+test('namespaces that could not be read are a risk, and an engine without any is none', () => {
+  expect([namespaceRisk(null)?.code, namespaceRisk([])]).toEqual(['QRT-RISK-NAMESPACE-SEAL', null]);
 });

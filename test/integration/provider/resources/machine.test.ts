@@ -1,4 +1,4 @@
-import { cp } from 'node:fs/promises';
+import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -54,6 +54,17 @@ test('a new machine is planned as running, and needs no change after its creatio
   const { planned, requires_replace } = await resource.plan(made, CONFIG);
   expect(planned).toEqual(made);
   expect(requires_replace).toEqual([]);
+});
+
+test('a machine is created although the files for monitoring cannot be updated, and a warning says so', async () => {
+  const { resource, root } = await project();
+  await mkdir(path.join(root, 'lab'), { recursive: true });
+  await writeFile(path.join(root, 'lab/.monitoring'), 'no directory');
+  const { state, diagnostics } = await resource.apply(null, { ...CONFIG, ...NEW });
+  expect(state).toMatchObject({ status: 'running' });
+  expect(diagnostics).toMatchObject([
+    { severity: 'WARNING', summary: expect.stringContaining('files for monitoring') },
+  ]);
 });
 
 test('a stopped machine of a healthy cluster is replaced, and a warning says why', async () => {
