@@ -24,7 +24,8 @@ export const GITHUB: Forge = {
 /** GitLab's REST API; `repository` is the number of the project. */
 export const GITLAB: Forge = {
   name: 'GitLab',
-  headers: (token) => ({ 'private-token': token }),
+  // Unlike `private-token`, this header does not follow a redirect to another origin.
+  headers: (token) => ({ authorization: `Bearer ${token}` }),
   comments: (repository, request) => `/projects/${repository}/merge_requests/${request}/notes`,
   comment: (repository, request, id) => `/projects/${repository}/merge_requests/${request}/notes/${id}`,
   update: 'PUT',
