@@ -166,7 +166,10 @@ describe.runIf(WANTED)('a Prometheus raises the alert', () => {
       async () => {
         const answers = await Promise.all(Array.from({ length: 16 }, ask));
         const refused = answers.find((answer) => answer instanceof EngineError);
-        return refused?.status === 500 || { not: refused };
+        if (refused?.status !== 500) return { not: refused };
+        // An election gives that status too.
+        const { problems } = await lab.status();
+        return problems.some(({ code }) => code === 'QRT-AUDIT-FULL') || { not: { refused, problems } };
       },
       10 * MINUTE_MS,
     );
