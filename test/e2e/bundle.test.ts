@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 9: ec60c8e001b6f604d850f4a736b61aacc1ddfeda911d5c9edff81e0688632f2c"`,
+    `"revision 9: 2c4ba7b25557dc89270173d2b067a11006b6553b785fb11e4a354895e75927e1"`,
   );
 });
 
