@@ -31,7 +31,8 @@ beforeEach(async () => {
     const send = (status: number, body: unknown) => response.writeHead(status).end(JSON.stringify(body));
     const written = () => (JSON.parse(text) as { body: string }).body;
     const note = notes.find(({ id }) => url === `${NOTES}/${id}`);
-    if (headers.authorization !== 'Bearer a-token' || 'private-token' in headers) send(401, { message: '401 Unauthorized' });
+    if (headers.authorization !== 'Bearer a-token' || 'private-token' in headers)
+      send(401, { message: '401 Unauthorized' });
     else if (url === '/user') send(200, { username: 'review-bot' });
     else if (method === 'GET' && url.startsWith(`${NOTES}?`)) send(200, notes);
     else if (method === 'POST' && url === NOTES) {
