@@ -1,4 +1,5 @@
-import { gunzipSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import { readSpec } from '../../cluster/index.js';
 import {
   type ArchivedFile,
@@ -60,7 +61,8 @@ export async function searchAudit(environment: Environment, search: AuditSearch)
       if (search.since < oldest) gaps.push(`${id} has kept its log only from ${new Date(oldest).toISOString()} on`);
     }
     const wanted = files.filter((file) => isWanted(file, search));
-    await showEntries(wanted, search, (gap) => gaps.push(gap));
+    // A year can have more of them than a call takes arguments.
+    for (const gap of await showEntries(wanted, search)) gaps.push(gap);
     if (wanted.length === 0)
       search.onNotice(`there is no audit log of ${search.node ?? environment.name} for that time`);
   } finally {
@@ -114,19 +116,20 @@ function unpackedSize(body: Uint8Array): number {
   return Buffer.from(body.subarray(-4)).readUInt32LE();
 }
 
-/** Entries wait only while a file that is still to be read can have older ones. */
-async function showEntries(files: readonly ArchivedFile[], search: AuditSearch, onGap: (gap: string) => void) {
+/** Entries wait only while a file that is still to be read can have older ones. @returns what could not be read */
+async function showEntries(files: readonly ArchivedFile[], search: AuditSearch): Promise<string[]> {
   const queue = files.toSorted((one, other) => one.first - other.first);
   const waiting = new Map<string, AuditEntry>();
+  const gaps: string[] = [];
   let bodies = new Map<ArchivedFile, Uint8Array | Error | undefined>();
   for (const [index, file] of queue.entries()) {
     if (index % GROUP === 0) bodies = await download(queue.slice(index, index + GROUP));
     try {
       const body = bodies.get(file);
       if (!(body instanceof Uint8Array)) throw body;
-      for (const entry of entriesOf(file, body, search)) waiting.set(entry.line, entry);
+      for (const entry of await entriesOf(file, body, search)) waiting.set(entry.line, entry);
     } catch (error) {
-      onGap(`${file.name} cannot be read: ${reasonOf(error)}`);
+      gaps.push(`${file.name} cannot be read: ${reasonOf(error)}`);
     }
     const before = queue[index + 1]?.first ?? Number.POSITIVE_INFINITY;
     const due = [...waiting.values()].filter(({ at }) => at < before);
@@ -135,6 +138,7 @@ async function showEntries(files: readonly ArchivedFile[], search: AuditSearch, 
       search.onEntry(entry);
     }
   }
+  return gaps;
 }
 
 async function download(files: readonly ArchivedFile[]) {
@@ -148,8 +152,9 @@ async function download(files: readonly ArchivedFile[]) {
   return bodies;
 }
 
-function entriesOf(file: ArchivedFile, body: Uint8Array, { since, until, path, onNotice }: AuditSearch): AuditEntry[] {
-  const text = gunzipSync(body, { maxOutputLength: LARGEST_BYTES });
+async function entriesOf(file: ArchivedFile, body: Uint8Array, search: AuditSearch): Promise<AuditEntry[]> {
+  const { since, until, path, onNotice } = search;
+  const text = await promisify(gunzip)(body, { maxOutputLength: LARGEST_BYTES });
   const lines = text.toString().split('\n').filter(Boolean);
   const entries = lines.flatMap((line) => auditEntryOf(file.node, line) ?? []);
   const damaged = lines.length - entries.length;
