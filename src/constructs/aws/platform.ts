@@ -133,7 +133,7 @@ export class AwsPlatform implements Platform {
       environment,
       nodes: slots.length,
       balancer,
-      keyArns: seal.keyArns,
+      keyArns: seal.key ? [seal.key.arn] : [],
       snapshotSeconds: request.snapshots?.period,
       topicArn: this.props.alarmTopicArn,
     });
@@ -231,7 +231,7 @@ export class AwsPlatform implements Platform {
       if (owner.isProtected) protectFormerKey(scope, 'seal');
       const isHere = seal.type === 'awskms' && seal.options['region'] === region && !seal.options['endpoint'];
       const keyId = isHere ? seal.options['kms_key_id'] : undefined;
-      return { stanza: { type: seal.type, options: seal.options }, keyArns: [], keyId };
+      return { stanza: { type: seal.type, options: seal.options }, keyId };
     }
     const alias = `quorate-${environment}-seal`;
     const key = protectedKey(scope, 'seal', {
@@ -248,7 +248,7 @@ export class AwsPlatform implements Platform {
     node.mayUnseal(key.arn);
     if (this.props.sealReplicaRegion) replicaOf(scope, 'seal', key, this.props.sealReplicaRegion, owner);
     const stanza = { type: 'awskms', region, kmsKeyId: key.arn } as const;
-    return { stanza, key, keyArns: [key.arn], keyId: `alias/${alias}` };
+    return { stanza, key, keyId: `alias/${alias}` };
   }
 
   /** Creates buckets for copies of snapshots and for audit logs, unless the stack names its own. */
