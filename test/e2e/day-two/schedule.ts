@@ -69,7 +69,11 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
       const leader = report.nodes.find(({ id }) => id === report.leader);
       const metrics = await metricsOf(access, leader?.address ?? '');
       expect(metrics).toMatch(/quorate_snapshot_newest_seconds \d{10}/);
-      expect(metrics).toMatch(/quorate_snapshot_duration_seconds 0\.\d+/);
+      const seconds = Number(/^quorate_snapshot_duration_seconds (\S+)$/m.exec(metrics)?.[1]);
+      expect(seconds).toBeGreaterThan(0);
+      // No snapshot takes longer than its agent has run.
+      const started = Number(/^process_start_time_seconds (\S+)$/m.exec(metrics)?.[1]);
+      expect(seconds).toBeLessThan(Date.now() / 1000 - started);
       expect(metrics).toContain('quorate_snapshot_failed_seconds 0');
     });
   });
