@@ -146,7 +146,11 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   test('still has the audit log of its former machines', async () => {
     const path = `${MOUNT}/data/kept`;
     const written = bootstrapped.nodes.map(({ id }) => `${id} create ${path}`);
-    expect((await foundInAudit(lab, '--path', path)).filter((entry) => written.includes(entry))).toHaveLength(1);
+    const found = (await foundInAudit(lab, '--path', path)).filter((entry) => written.includes(entry));
+    // A standby that answers reads itself also logs a write before it forwards the request to the leader.
+    const byStandby = found.filter((entry) => !entry.startsWith(`${bootstrapped.leader} `));
+    expect(found).toHaveLength(1 + byStandby.length);
+    expect(byStandby.length).toBeLessThanOrEqual(release.commit === '4422575b' && release.engine === 'openbao' ? 1 : 0);
   });
 
   test('has nothing to do in the next deploy', async () => {
