@@ -94,6 +94,7 @@ const OPERATIONS = {
   evidence: ['drills', 'heal'],
   failover: ['recover', 'restore'],
   heal: ['keys', 'members', 'status'],
+  health: ['adopt', 'backup', 'deploy', 'drills', 'offboard', 'status'],
   job: ['logs'],
   kits: ['adopt', 'backup', 'set-up'],
   offboard: ['certificates', 'keys'],

@@ -1,0 +1,61 @@
+// What a check is, and what it can observe.
+import type { ClusterSpec, Observation, PublishedUrls, SealableNamespace } from '../../cluster/index.js';
+import type { Environment } from '../../environment/index.js';
+import type { ServerFindings } from '../../platforms/index.js';
+import type { StatusReport } from '../../schema/index.js';
+import type { Recovery } from '../backup/recovery.js';
+import type { Firewalls } from '../status/servers.js';
+import type { Finding } from './finding.js';
+import type { ProjectObservation } from './project.js';
+
+/** What the agents report, and the servers' firewalls. It is cheap enough for every round of the service. */
+export interface ClusterObservation {
+  readonly spec: ClusterSpec;
+  readonly observation: Observation;
+  readonly report: Omit<StatusReport, 'healthy' | 'problems'>;
+  readonly firewalls: Firewalls;
+  /** What the leader was asked for and did not report, such as `settings`. */
+  readonly unread: readonly string[];
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** Also the leader's settings and the servers themselves. A check may read more through `environment`. */
+export interface DetailedObservation extends ClusterObservation {
+  readonly environment: Environment;
+  readonly urls: PublishedUrls;
+  readonly namespaces: readonly SealableNamespace[];
+  readonly servers: readonly ServerFindings[];
+}
+
+/** The records of a deployed environment. They need no running cluster. */
+export interface StoreObservation {
+  readonly environment: Environment;
+  readonly spec: ClusterSpec;
+  /** Null until the cluster is initialized; an error if it cannot be read. */
+  readonly recovery: Recovery | Error | null;
+}
+
+/** A view runs the checks of those observations that it has made. */
+export interface Observations {
+  readonly project: ProjectObservation;
+  readonly store: StoreObservation;
+  readonly cluster: ClusterObservation;
+  readonly details: DetailedObservation;
+}
+
+/** Judges one observation, and changes nothing. */
+export interface Check<Kind extends keyof Observations> {
+  readonly name: string;
+  readonly observes: Kind;
+  /** No finding at all means that the check does not apply. If it throws, its result is unknown. */
+  run(observed: Observations[Kind]): readonly Finding[] | Promise<readonly Finding[]>;
+}
+
+export type AnyCheck = { [Kind in keyof Observations]: Check<Kind> }[keyof Observations];
+
+export interface CheckResult {
+  readonly name: string;
+  readonly observes: keyof Observations;
+  readonly findings: readonly Finding[];
+}

@@ -1,0 +1,29 @@
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import type { AnyCheck, Check, CheckResult, Observations } from './check.js';
+import { type Finding, unknown } from './finding.js';
+import { CHECKS } from './list.js';
+
+/** Runs, in parallel, every check whose observation was made. The results are in the order of the list. */
+export async function runChecks(
+  observed: Partial<Observations>,
+  checks: readonly AnyCheck[] = CHECKS,
+): Promise<CheckResult[]> {
+  const results = await Promise.all(
+    checks.map(async (check) => {
+      const findings = await findingsOf(check as Check<keyof Observations>, observed);
+      return { name: check.name, observes: check.observes, findings };
+    }),
+  );
+  return results.filter(({ findings }) => findings.length > 0);
+}
+
+async function findingsOf(check: Check<keyof Observations>, all: Partial<Observations>): Promise<readonly Finding[]> {
+  const observed = all[check.observes];
+  if (observed === undefined) return [];
+  try {
+    return await check.run(observed);
+  } catch (error) {
+    if (error instanceof QuorateError) return [unknown(error.message, error.fix)];
+    return [unknown(`${check.name} could not be checked: ${reasonOf(error)}`, 'Correct that, and try again.')];
+  }
+}
