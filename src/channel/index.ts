@@ -6,7 +6,7 @@ export { newSshKeyPair, type SshKeyPair } from './ssh/key-pair.js';
 export { SshPool } from './ssh/pool.js';
 export { SshSession } from './ssh/session.js';
 export { SystemSsh } from './ssh/system/connection.js';
-export { loginName } from './ssh/system/failure.js';
+export { commandFor, loginName } from './ssh/system/failure.js';
 export type { LoginOptions } from './ssh/system/master.js';
 export { destinationOf } from './ssh/system/options.js';
 export { ShellSession } from './ssh/system/shell-session.js';

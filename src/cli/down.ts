@@ -32,10 +32,11 @@ export function downCommand(io: CommandIO = processIO): Command {
         const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
         if (!force) await refuseDuringOperation(environment);
-        const what = await inventory(environment);
+        const parts = await inventory(environment);
+        const what = parts.join(', ');
         const isKnown = await hasCluster(environment);
         if (!isKnown && !force) await assertNotDeployedElsewhere(io, environment);
-        if (io.interactive && process.stdin.isTTY && !io.env['CI'] && !force && !yes && what !== '') {
+        if (io.interactive && process.stdin.isTTY && !io.env['CI'] && !force && !yes && parts.length > 0) {
           io.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
           await confirm(io, name, `removing ${name}`);
           // A deploy may have begun while the question was open.
@@ -46,8 +47,8 @@ export function downCommand(io: CommandIO = processIO): Command {
           ? null
           : removeState(findProjectDir(io.cwd), environment.name);
         if (left !== null) io.note(left);
-        if (what === '') io.note(`${name}: there is nothing here`);
-        else if (isKnown || what !== DIRECTORY) io.note(`${name} is gone: ${what}`);
+        if (parts.length === 0) io.note(`${name}: there is nothing here`);
+        else if (isKnown || parts.some((part) => part !== DIRECTORY)) io.note(`${name} is gone: ${what}`);
         else
           io.note(
             `${name} has no cluster in this project: only ${relative(io.cwd, environment.paths.home)} was removed`,
@@ -88,7 +89,7 @@ async function hasCluster({ name, store, driver }: Environment): Promise<boolean
 
 const DIRECTORY = 'data, keys and state';
 
-async function inventory({ driver, name, paths, store }: Environment): Promise<string> {
+async function inventory({ driver, name, paths, store }: Environment): Promise<string[]> {
   // An unreadable record must not stop the removal, which continues with the records that it can read.
   const machines = await driver.list(name).catch(() => null);
   const balancer = await findBalancer(paths.root, name).catch(() => null);
@@ -100,7 +101,7 @@ async function inventory({ driver, name, paths, store }: Environment): Promise<s
     ...(balancer ? ['load balancer'] : []),
     ...(existsSync(paths.home) ? [DIRECTORY] : []),
     ...(isShared ? [`shares and keys of all operators in ${store.location}`] : []),
-  ].join(', ');
+  ];
 }
 
 /** The backend settings that `terraform init` saves in a stack's directory. */

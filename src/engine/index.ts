@@ -13,7 +13,7 @@ export {
 export { configurationItems, type HclItem, parseHcl, repeatedAttributes } from './hcl.js';
 export { additionsOf, optionsProblem } from './options/additions.js';
 export { auditSockets, ENABLED_SOCKETS } from './options/audit-sockets.js';
-export { declaredAuditDevices } from './options/own-configuration.js';
+export { declaredAuditDevices, refusedKeys } from './options/own-configuration.js';
 export { HANDOVER_MS, ResponsiveTime } from './responsive-time.js';
 export { hclString, type PeerStanza, pluginStanzas, type SealSecrets, sealStanza } from './stanzas.js';
 export { engineState } from './state.js';

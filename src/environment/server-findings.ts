@@ -1,5 +1,5 @@
 // What existing servers have that the store does not expect, and what that means for the operator.
-import type { Observed } from '../cluster/index.js';
+import { type Observed, SilentNodes } from '../cluster/index.js';
 import { MachineRegistry, type ServerFindings, type Stray } from '../platforms/index.js';
 import { deployCommand, hasPortBlock, QuorateError, servicesLayout } from '../schema/index.js';
 import type { Environment } from './environment.js';
@@ -71,12 +71,9 @@ function manualRemoval(environment: string, { id, address, host }: Stray): strin
  * are returned as they are.
  */
 export async function withRefusal({ platformClient }: Environment, error: unknown): Promise<unknown> {
-  if (!(error instanceof QuorateError) || !/--lost|\breplace/i.test(error.fix)) return error;
+  if (!(error instanceof SilentNodes)) return error;
   const client = await platformClient().catch(() => undefined);
-  const holders = (await client?.hosting?.holders().catch(() => [])) ?? [];
-  const [refusal] = holders
-    .filter(({ id }) => error.message.includes(id))
-    .flatMap(({ id }) => client?.refusal?.(id) ?? []);
+  const [refusal] = error.nodes.flatMap((id) => client?.refusal?.(id) ?? []);
   if (refusal === undefined || refusal.code === error.code) return error;
   return new QuorateError(error.code, error.message, `${refusal.code}: ${refusal.message}. ${refusal.fix}`);
 }

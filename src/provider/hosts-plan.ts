@@ -46,11 +46,6 @@ export function planRolling({ hosts, members, before, wanted }: HostsChange): re
   });
 }
 
-/** The steps of a blue/green plan that follow its last removal: they follow the last turn as well. */
-export function afterRemovals(steps: readonly MembershipStep[]): readonly MembershipStep[] {
-  return steps.slice(steps.findLastIndex(({ step }) => step.startsWith('remove ')) + 1);
-}
-
 /** What the plan says of its weakest moment, as summary and detail; null when a host may fail at every step. */
 export function hostsWarning(steps: readonly MembershipStep[], rolling: boolean): [string, string] | null {
   if (rolling) {

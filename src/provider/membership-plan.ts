@@ -18,7 +18,7 @@ import { readAtStart, withShortfall } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { PlanOf } from './framework/index.js';
-import { afterRemovals, hostsWarning, planRolling } from './hosts-plan.js';
+import { hostsWarning, planRolling } from './hosts-plan.js';
 import { isQuorumLost, type Voters } from './outage.js';
 import { isUnknown, isWhollyKnown } from './protocol/index.js';
 import { excludesHolders } from './seal-threshold.js';
@@ -72,7 +72,7 @@ export function planMembership(
   // The engine that runs now decides how membership can change, not the new one.
   const capabilities = request && engineCapabilities(prior?.engine ?? request.settings.engine);
   const problem = request && capabilities && problemAtPlanTime(before, request.members, request.settings, capabilities);
-  if (problem) refuse(ctx, { ...problem, fix: problem.fix.replaceAll(/\bENV\b/g, prior?.environment ?? 'ENV') });
+  if (problem) refuse(ctx, problem);
   const hosts = hostsOf(config);
   const rolling =
     hosts && prior && request && planRolling({ hosts, members: prior.members, before, wanted: request.members });
@@ -80,9 +80,16 @@ export function planMembership(
   const leaving = rolling ? before.map((member) => ({ ...member, host: undefined })) : before;
   const usual =
     request?.isComplete && capabilities
-      ? planAtPlanTime(leaving, request.members, request.settings, capabilities, holders)
+      ? planAtPlanTime(
+          leaving,
+          request.members,
+          request.settings,
+          capabilities,
+          holders,
+          rolling ? 'last-removal' : 'start',
+        )
       : 'unknown';
-  const foreseen = rolling && usual !== 'unknown' ? [...rolling, ...afterRemovals(usual)] : usual;
+  const foreseen = rolling && usual !== 'unknown' ? [...rolling, ...usual] : usual;
   const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;
   const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(rolling)) : null;
   if (weakest) ctx.warn(...weakest);
@@ -130,6 +137,7 @@ function requestOf(
   const restarts = prior !== null && prior.seal.type === seal.type && restartsFor(prior, config);
   const isComplete = known.length === slots.length && restarts !== undefined && !isUnknown(custodyType);
   const settings: PlanTimeSettings = {
+    environment: prior?.environment ?? 'ENV',
     engine: { name, version },
     engineBefore: prior?.engine.name ?? name,
     seal: seal.type,

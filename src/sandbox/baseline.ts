@@ -1,6 +1,14 @@
 import type { EngineClient } from '../engine/index.js';
 import { inventoryOf } from './checks.js';
-import { type Check, type CheckKind, Failure, reasonForReport, type Scope, type Trial } from './probes/check.js';
+import {
+  type Check,
+  type CheckKind,
+  Failure,
+  isInternalError,
+  reasonForReport,
+  type Scope,
+  type Trial,
+} from './probes/check.js';
 import type { Inventory } from './probes/survey.js';
 
 const AT_ONCE = 4;
@@ -17,6 +25,8 @@ const BUDGET_FOR_USES = 2 / 3;
 /** A check that has failed. */
 export interface FailedCheck extends Check {
   readonly reason: string;
+  /** Whether the engine has answered with status 500. */
+  readonly isInternal: boolean;
   /** What to do, where the check knows. `CLI` stands for `vault` or `bao`. */
   readonly remedy: string | undefined;
   /** Checks whose failure would explain this one, as `KIND SUBJECT`. */
@@ -127,7 +137,7 @@ export class Baseline {
       for (const check of queue) {
         this.signal.throwIfAborted();
         await attempt(check).catch((error: unknown) => {
-          if (queue !== suspects && /\b500\b/.test(reasonForReport(error))) suspects.push(check);
+          if (queue !== suspects && isInternalError(error)) suspects.push(check);
           else failures.set(check, error);
         });
       }
@@ -152,7 +162,13 @@ function failed(check: Check, error: unknown): FailedCheck {
     ...(['role', 'ciphertext', 'key'].includes(kind) ? [`object ${subject}`] : []),
     ...(known?.explainedBy ?? []),
   ];
-  return { ...check, reason: reasonForReport(error), remedy: known?.remedy, explainedBy };
+  return {
+    ...check,
+    reason: reasonForReport(error),
+    isInternal: isInternalError(error),
+    remedy: known?.remedy,
+    explainedBy,
+  };
 }
 
 function phasesOf(checks: readonly Check[]): readonly [uses: Check[], objects: Check[]] {

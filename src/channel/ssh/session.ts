@@ -205,10 +205,13 @@ function isPinned(pinned: Buffer, presented: Buffer): boolean {
   return pinned.byteLength === presented.byteLength && timingSafeEqual(pinned, presented);
 }
 
+/** Its cause has both fingerprints. */
 function otherHostKey(target: SshTarget, presented: Buffer): QuorateError {
+  const keys = `expected the host key ${fingerprint(publicKeyBytes(target.hostKey))}, received ${fingerprint(presented)}`;
   return new QuorateError(
     'QRT-HOST-KEY',
-    `${nameOf(target)} failed host key verification: expected the host key ${fingerprint(publicKeyBytes(target.hostKey))}, received ${fingerprint(presented)}`,
+    `${nameOf(target)} failed host key verification: ${keys}`,
     'Nothing was sent to it. A machine never changes its host key: find out which other machine answers on this address.',
+    { cause: new Error(keys) },
   );
 }

@@ -62,7 +62,7 @@ export function matchOf(servers: readonly ListedServer[]): Match | undefined {
   const ending = running.flatMap(({ settings }) => configuredDependents(settings, loopbackListener)).filter(stops);
   const left = [
     ...new Set(ending.map(({ name, outcome }) => visible(`${name}: it ${outcome}`))),
-    ...leftBehind(running.map((one) => [one.address, carryOver(one)])),
+    ...leftBehind(running.map((one) => [one.address, carryOver(one)])).map(([name, reason]) => `${name}: ${reason}`),
     ...written.flatMap((file) =>
       auditFiles.includes(file) ? [] : `the audit log ${visible(file)}: nodes cannot write there`,
     ),

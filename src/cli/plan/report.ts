@@ -164,7 +164,7 @@ function repairOf(spec: ClusterSpec, observation: Observation): Omit<Forecast, '
 }
 
 function settingsOf(spec: ClusterSpec, { observed }: Observation): PlanTimeSettings {
-  const { environment: _, nodes: __, autopilot: ___, timing: ____, ...settings } = desiredOf(spec);
+  const { nodes: _, autopilot: __, timing: ___, ...settings } = desiredOf(spec);
   const { custody, opState } = observed;
   return {
     ...settings,

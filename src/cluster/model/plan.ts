@@ -84,9 +84,23 @@ export interface PlanProblem {
   readonly message: string;
   /** What the reader should do next, commands included. */
   readonly fix: string;
+  /** Nodes that do not answer, and that the fix advises to replace or to declare lost. @default none */
+  readonly silent?: readonly string[];
+}
+
+/** An error whose fix advises to replace nodes that do not answer, or to declare them lost. */
+export class SilentNodes extends QuorateError {
+  constructor(
+    readonly nodes: readonly string[],
+    message: string,
+    fix: string,
+    code: PlanProblem['code'] = 'QRT-NODE-UNREACHABLE',
+  ) {
+    super(code, message, fix);
+  }
 }
 
 /** The problem as the error that ends an operation. */
-export function problemError({ code, message, fix }: PlanProblem): QuorateError {
-  return new QuorateError(code, message, fix);
+export function problemError({ code, message, fix, silent }: PlanProblem): QuorateError {
+  return silent ? new SilentNodes(silent, message, fix, code) : new QuorateError(code, message, fix);
 }

@@ -32,8 +32,8 @@ export function together(
   return first === undefined ? null : { kind: 'steps', steps: [first, ...rest] };
 }
 
-export function held(code: PlanProblem['code'], message: string, fix: string): Decision {
-  return { kind: 'held', problem: { code, message, fix } };
+export function held(code: PlanProblem['code'], message: string, fix: string, silent?: readonly string[]): Decision {
+  return { kind: 'held', problem: { code, message, fix, ...(silent && { silent }) } };
 }
 
 export function refused(code: PlanProblem['code'], message: string, fix: string): Decision {

@@ -8,6 +8,8 @@ export interface OutageCause {
   readonly fix: string;
   /** How long a leader may still appear without it, milliseconds. */
   readonly patience: number;
+  /** The nodes that the fix advises to declare lost. */
+  readonly lost?: readonly string[];
 }
 
 /** A known cause is reported after this share of the usual patience: elections and auto-unseal are over by then. */
@@ -25,13 +27,13 @@ export function outageCause(ctx: PlanContext): OutageCause {
   const vault = vaultBesideOpenBao(observed);
   if (vault.length > 0) {
     const meaning = 'OpenBao has been the leader and Vault cannot follow it';
-    return { ...cause, fix: ifLogged(vault[0], 'panic: failed to store data', meaning, vault) };
+    return { ...cause, lost: vault, fix: ifLogged(vault[0], 'panic: failed to store data', meaning, vault) };
   }
   const joiners = unseenVoters(observed);
   if (joiners.length === 0) return cause;
   const meaning = `${list(joiners)} got a vote before failing, and the quorum is lost`;
   const witness = opState.lastServers.find(({ id, voter }) => voter && hasUsableData(nodeOf(ctx, id)));
-  return { ...cause, fix: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
+  return { ...cause, lost: joiners, fix: ifLogged(witness?.id, `Voter ${joiners[0]}`, meaning, joiners) };
 }
 
 function usualCause(ctx: PlanContext): OutageCause {

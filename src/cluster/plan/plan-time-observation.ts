@@ -36,7 +36,7 @@ export interface PlannedMember {
 }
 
 /** The settings that decide which steps there are. */
-export interface PlanTimeSettings extends Omit<Desired, 'environment' | 'nodes' | 'autopilot' | 'timing' | 'holders'> {
+export interface PlanTimeSettings extends Omit<Desired, 'nodes' | 'autopilot' | 'timing' | 'holders'> {
   /** What the members of the prior state run. */
   readonly engineBefore: EngineName;
   /** The seal of the existing cluster; null before the first deploy. */
@@ -68,7 +68,6 @@ export function desiredObservation(
   { returnTo: _, sealBefore: __, engineBefore: ___, ...settings }: PlanTimeSettings,
 ): Desired {
   return {
-    environment: 'ENV',
     nodes: ids.map((id) => ({ id, slot: id.split('-')[0] ?? id, zone: '', address: '', image: '' })),
     autopilot: PRODUCTION_AUTOPILOT,
     timing: timingFor(200),

@@ -23,6 +23,7 @@ const NOW = 1_000_000_000;
  *
  * @param prior members of the refreshed state; empty before the first deploy
  * @param holders the people who get the shares of a new cluster, named so that its review shows them; null for none
+ * @param after where the list begins. A rolling replacement has its own steps up to the last removal.
  * @returns `unknown` when a machine's state is not known, or when the plan cannot be carried out as it stands
  */
 export function planAtPlanTime(
@@ -31,6 +32,7 @@ export function planAtPlanTime(
   settings: PlanTimeSettings,
   capabilities: EngineCapabilities,
   holders: string | null = null,
+  after: 'start' | 'last-removal' = 'start',
 ): readonly MembershipStep[] | 'unknown' {
   if (prior.some((member) => member.machine === 'unknown')) return 'unknown';
   const { ids, foreseen } = foresee(prior, members, settings, capabilities);
@@ -38,15 +40,15 @@ export function planAtPlanTime(
   if (foreseen.kind !== 'steps') return 'unknown';
   const both = new Set(prior.filter(({ slot }) => ids.includes(newId(slot))).map(({ slot }) => slot));
   const awaitsShares = foreseen.outlook?.code === 'QRT-UNSEAL-NEEDED';
-  return afterTheWaits(foreseen.steps, awaitsShares, settings.secondLeads ?? false).map(
-    ({ step, reason, voters, quorum, tolerance }) => ({
-      step: bySlot(describeForeseen(step), both),
-      reason: `${bySlot(reason, both)}${step.type === 'initialize' && holders !== null ? `; its shares go to ${holders}` : ''}`,
-      voters,
-      quorum,
-      tolerance,
-    }),
-  );
+  const steps = afterTheWaits(foreseen.steps, awaitsShares, settings.secondLeads ?? false);
+  const lastRemoval = steps.findLastIndex(({ step }) => step.type === 'remove');
+  return steps.slice(after === 'start' ? 0 : lastRemoval + 1).map(({ step, reason, voters, quorum, tolerance }) => ({
+    step: bySlot(describeForeseen(step), both),
+    reason: `${bySlot(reason, both)}${step.type === 'initialize' && holders !== null ? `; its shares go to ${holders}` : ''}`,
+    voters,
+    quorum,
+    tolerance,
+  }));
 }
 
 /** New machines get another seal before they vote; they restart as voters only for a new key of a peer seal. */

@@ -69,7 +69,7 @@ export const IN_STATE = "Terraform's plan and state would hold it; leave it out"
 export function ownConfiguration(text: string): Sections {
   const all = readStanza(text);
   const refused = refusals(all, '');
-  if (refused.length > 0) throw new Error(refused.join('. '));
+  if (refused.length > 0) throw new Error(refused.map(({ path, reason }) => `${path}: ${reason}`).join('. '));
   const { storage, listener, telemetry = {}, ...server } = all;
   if (!isStanza(telemetry)) throw new Error('expected a block: telemetry { … }');
   return { server, storage: only('storage', 'raft', storage), listener: only('listener', 'tcp', listener), telemetry };
@@ -97,13 +97,18 @@ export function declaredAuditDevices(text: string): Record<string, AuditDevice> 
   return Object.fromEntries(devices);
 }
 
-function refusals(content: Stanza, section: string): readonly string[] {
+/** The keys in a configuration that users may not set. */
+export function refusedKeys(text: string) {
+  return refusals(readStanza(text), '');
+}
+
+function refusals(content: Stanza, section: string): readonly { path: string; reason: string }[] {
   return Object.entries(content).flatMap(([name, value]) => {
     const path = `${section}${name}`;
     const fix = fixFor(section, name);
-    if (fix !== undefined) return [`${path}: ${fix}`];
+    if (fix !== undefined) return [{ path, reason: fix }];
     if (isStanza(value)) return refusals(value, `${path}.`);
-    return typeof value === 'string' && SECRET.test(name) ? [`${path} is a secret: ${IN_STATE}`] : [];
+    return typeof value === 'string' && SECRET.test(name) ? [{ path, reason: `it is a secret: ${IN_STATE}` }] : [];
   });
 }
 

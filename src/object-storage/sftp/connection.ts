@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { SFTPWrapper } from 'ssh2';
 import { SshSession } from '../../channel/ssh/session.js';
-import { QuorateError, type RemoteDir, reasonOf } from '../../protocol/index.js';
+import { hasCode, type RemoteDir, reasonOf } from '../../protocol/index.js';
 
 /** How long a connection may go without a byte in either direction. */
 const SILENCE_MS = 60_000;
@@ -87,12 +87,11 @@ export class SftpConnection {
 
 /** The session's own errors speak of operators and machines. */
 function explained(error: unknown, { user, host }: RemoteDir): unknown {
-  const code = error instanceof QuorateError ? error.code : undefined;
-  if (code === 'QRT-SSH-REFUSED') {
+  if (hasCode(error, 'QRT-SSH-REFUSED')) {
     return new Error(`${host} did not accept the key: add its public half to the authorized_keys of ${user}`);
   }
-  if (code === 'QRT-HOST-KEY') {
-    const keys = /expected the host key.*/.exec(reasonOf(error))?.[0];
+  if (hasCode(error, 'QRT-HOST-KEY')) {
+    const keys = reasonOf(error.cause);
     return new Error(`${host} presented a different key than hostKey, and nothing was sent to it: ${keys}`);
   }
   if (!/privateKey/.test(reasonOf(error))) return error;

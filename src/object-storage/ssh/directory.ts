@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
-import { loginName, ShellSession, SystemSsh } from '../../channel/index.js';
+import { commandFor, loginName, ShellSession, SystemSsh } from '../../channel/index.js';
 import { hexSha256, shellWord } from '../../lib/index.js';
-import { type Host, hasCode, QuorateError, sizeIn, visible } from '../../schema/index.js';
+import { type Host, hasCode, QuorateError, reasonOf, sizeIn, visible } from '../../schema/index.js';
 import { type Bucket, type Condition, inByteOrder, type Refusal } from '../bucket.js';
 import { definitionsFor, EXIT } from './script.js';
 
@@ -150,7 +150,7 @@ export class SshDirectory implements Omit<Bucket, 'upload'> {
       await session.run('true').catch(() => ssh.run('true').finally(() => ssh.close()));
       return session;
     } catch (error) {
-      throw error instanceof QuorateError ? asStoreError(error) : error;
+      throw error instanceof QuorateError ? asStoreError(error, this.host) : error;
     }
   }
 }
@@ -165,12 +165,11 @@ async function logInToStore(host: Host, project: string): Promise<SystemSsh> {
 }
 
 /** The errors of a login speak of the stack's hosts, and their codes would make a node count as unreachable. */
-function asStoreError(cause: QuorateError): QuorateError {
-  const { code, message, fix: remedy } = cause;
-  const command = /`ssh [^`]+`/.exec(remedy)?.[0];
-  const reason = message.replace('has no hostKey in the stack, and its key is not', 'has a key that is not');
-  const fix = code === 'QRT-HOST-UNKNOWN' ? HOST_KEY_FIX : LOGIN_FIX;
-  return problem(reason, command ? `${fix} Try ${command}.` : fix, { cause });
+function asStoreError(cause: QuorateError, host: Host): QuorateError {
+  const tryIt = `Try \`${commandFor(host, host.identity_file)}\`.`;
+  if (cause.code !== 'QRT-HOST-UNKNOWN') return problem(cause.message, `${LOGIN_FIX} ${tryIt}`, { cause });
+  const reason = `the host ${host.address} has a key that is not in known_hosts: ${reasonOf(cause.cause)}`;
+  return problem(reason, `${HOST_KEY_FIX} ${tryIt}`, { cause });
 }
 
 function problem(reason: string, fix: string, options?: ErrorOptions): QuorateError {

@@ -5,6 +5,7 @@ import {
   type ObservedNode,
   type PlanContext,
   quorumOf,
+  SilentNodes,
   type TakeoverRecord,
 } from '../../cluster/index.js';
 import { type AgentStatus, deployCommand, QuorateError } from '../../schema/index.js';
@@ -119,8 +120,8 @@ function assertDown(planContext: PlanContext, voters: readonly ObservedNode[], d
     .filter((node) => node.report === null && !isProvenDead(node, observed) && !declaredLost.includes(node.id))
     .map(({ id }) => id);
   if (unclear.length === 0) return;
-  throw new QuorateError(
-    'QRT-NODE-UNREACHABLE',
+  throw new SilentNodes(
+    unclear,
     `${list(unclear)} cannot be reached and may still serve clients: the platform does not report the machines as off`,
     `Make sure that they are off or cut off from all clients, then confirm it: --lost ${[...declaredLost, ...unclear].join(' ')}. Nothing was changed.`,
   );

@@ -1,4 +1,11 @@
-import { type ClusterSpec, type JobContext, list, type PlanContext, readPlanContext } from '../../cluster/index.js';
+import {
+  type ClusterSpec,
+  type JobContext,
+  list,
+  type PlanContext,
+  readPlanContext,
+  SilentNodes,
+} from '../../cluster/index.js';
 import { type EntryIn, SealedStore } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -45,8 +52,8 @@ export async function originOf(
   );
   if (silent.length > 0) {
     const ids = silent.map(({ id }) => id);
-    throw new QuorateError(
-      'QRT-NODE-UNREACHABLE',
+    throw new SilentNodes(
+      ids,
       `${list(ids)} of ${name} cannot be reached and may still serve: a second cluster would revoke its leases`,
       `Bring it back, or declare it lost: --lost ${ids.join(' ')}. Nothing was changed.`,
     );

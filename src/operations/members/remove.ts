@@ -13,6 +13,7 @@ import {
   quorumOf,
   remember,
   remove,
+  SilentNodes,
   toleranceOf,
   whoServes,
 } from '../../cluster/index.js';
@@ -134,8 +135,8 @@ export function assertMayBeRemoved(planContext: PlanContext, node: string, leade
   const known = observed.nodes.find(({ id }) => id === node);
   const gone = known === undefined || isProvenDead(known, observed) || known.report !== null;
   if (live.has(node) || gone) return after;
-  throw new QuorateError(
-    'QRT-NODE-UNREACHABLE',
+  throw new SilentNodes(
+    [node],
     `${node} cannot be reached, and its machine is not known to have stopped: it may still serve`,
     `Make sure that it is off and stays off, then confirm it: quorate node remove ${desired.environment} ${node} --lost.`,
   );

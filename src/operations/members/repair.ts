@@ -1,5 +1,5 @@
 import type { JobContext } from '../../cluster/index.js';
-import { capabilitiesNow, contextOnceLed, converge, isMutating, plan } from '../../cluster/index.js';
+import { capabilitiesNow, contextOnceLed, converge, isMutating, plan, problemError } from '../../cluster/index.js';
 import { deployCommand, describeStep, QuorateError, type StepType } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
 
@@ -45,7 +45,7 @@ async function neededRepair(context: JobContext): Promise<string | null> {
   const { desired, observed, now } = await contextOnceLed(context);
   const next = plan(desired, observed, capabilitiesNow(context.spec, observed), now);
   if (next.kind === 'nothing') return null;
-  if (next.kind !== 'steps') throw new QuorateError(next.problem.code, next.problem.message, next.problem.fix);
+  if (next.kind !== 'steps') throw problemError(next.problem);
   const changes = next.steps.filter(({ step }) => isMutating(step));
   // A repair resets autopilot, but other settings of autopilot alone are nothing to repair.
   const isOnlyDrift = changes.every(({ step }) => step.type === 'settle');

@@ -8,6 +8,7 @@ import {
   type Observed,
   readPlanContext,
   remember,
+  SilentNodes,
   type StepContext,
   votingOf,
 } from '../../cluster/index.js';
@@ -69,8 +70,8 @@ function assertOnlyWay(name: string, current: Observed, earlier: readonly Node[]
     throw new QuorateError('QRT-NO-SURVIVOR', `no server of ${name} has an earlier node with data`, status);
   const unclear = unclearNodes(current).filter((id) => !lost.includes(id));
   if (unclear.length === 0) return;
-  throw new QuorateError(
-    'QRT-NODE-UNREACHABLE',
+  throw new SilentNodes(
+    unclear,
     `${list(unclear)} cannot be reached, and may have newer data`,
     `Bring it back: ${deployCommand(name)} starts a stopped node. If its server is dead, add --lost ${unclear.join(' ')}.`,
   );

@@ -4,6 +4,7 @@ import {
   list,
   type PlanContext,
   quorumOf,
+  SilentNodes,
   unseenVoters,
   vaultBesideOpenBao,
 } from '../../cluster/index.js';
@@ -50,8 +51,8 @@ export function lostQuorum(planContext: PlanContext, declaredLost: readonly stri
     (id) => !declaredLost.includes(id) && observed.nodes.some((node) => node.id === id && node.machine !== 'gone'),
   );
   if (unclear.length > 0) {
-    throw new QuorateError(
-      'QRT-NODE-UNREACHABLE',
+    throw new SilentNodes(
+      unclear,
       `${list(unclear)} cannot be reached and may hold writes that nobody else has`,
       `Bring it back, and the cluster heals by itself. If it will not come back, declare it lost: quorate recover quorum ${environment} --lost ${unclear.join(' ')}.`,
     );

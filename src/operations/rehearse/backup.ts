@@ -163,7 +163,10 @@ async function checkData(report: Draft, copy: ForeignCopy, release: string, { pr
   const baseline = await Baseline.record(copy.engine, [], signal, copy.scope);
   copy.assertTokenLasted();
   const untried = [...copy.untried, ...baseline.untried(release)];
-  const damaged = untried.filter(({ kind, reason }) => STORED.includes(kind) && /\b500\b/.test(reason));
+  const internal = baseline.failing.filter(({ isInternal }) => isInternal);
+  const isDamaged = ({ kind, subject }: Untried) =>
+    internal.some((check) => check.subject === subject && (check.isEssential || check.kind === kind));
+  const damaged = untried.filter((one) => STORED.includes(one.kind) && isDamaged(one));
   Object.assign(report, coverageOf(baseline, untried));
   report.untried = untried.filter((one) => !damaged.includes(one));
   report.problems = [

@@ -5,6 +5,7 @@ import {
   type PlanContext,
   possibleLeaders,
   problemError,
+  SilentNodes,
   unknownLeader,
 } from '../../cluster/index.js';
 import { deployCommand, QuorateError } from '../../schema/index.js';
@@ -71,8 +72,8 @@ function assertNothingLeft(
   );
   if (silent.length === 0) return;
   const ids = silent.map(({ id }) => id);
-  throw new QuorateError(
-    'QRT-NODE-UNREACHABLE',
+  throw new SilentNodes(
+    ids,
     `${list(ids)} cannot be reached, and may still hold data that is newer than any snapshot`,
     `Bring it back. If it will not come back, declare it lost: quorate restore ${environment} --lost ${ids.join(' ')}.`,
   );

@@ -1,7 +1,7 @@
 // Why a node cannot be asked although its server answers. None of these is a reason to declare it lost.
 import { createHash } from 'node:crypto';
 import { endOfOutput } from '../../lib/index.js';
-import { deployCommand, ipOf, type Problem, type QuorateError } from '../../schema/index.js';
+import { deployCommand, ipOf, type Problem, type QuorateError, reasonOf } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
 
 const hostOf = ({ host, instance }: EnrolledMachine) => host?.address ?? instance;
@@ -13,9 +13,8 @@ export function loginRefusal(error: QuorateError, machine: EnrolledMachine, all:
   const { code, message, fix } = error;
   const isPresented = (other: EnrolledMachine) => {
     const key = other.host?.host_key?.split(' ')[1];
-    return (
-      key !== undefined && message.includes(createHash('sha256').update(key, 'base64').digest('base64').slice(0, -1))
-    );
+    const fingerprint = key && createHash('sha256').update(key, 'base64').digest('base64').slice(0, -1);
+    return fingerprint && reasonOf(error.cause).includes(fingerprint);
   };
   const other = code === 'QRT-HOST-KEY' && all.find((one) => hostOf(one) !== hostOf(machine) && isPresented(one));
   if (!other) return { code, message, fix };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Attributes, type ConfigOf, resourceSchema } from '../../schema/resources/index.js';
-import { type CallContext, type Diagnostic, Interrupted, type ProviderService } from '../protocol/index.js';
+import type { CallContext, Diagnostic, ProviderService } from '../protocol/index.js';
 import { failureDiagnostic } from './failure.js';
 import type { Resource } from './handlers.js';
 import { ObjectSchema } from './object-schema.js';
@@ -87,14 +87,10 @@ interface Reported {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-/** Interruptions are not reported: the user knows the reason, and Terraform does not wait for this process. */
-function isInterruption(summary: string): boolean {
-  return summary.startsWith(new Interrupted('').message);
-}
-
 /** The errors among the diagnostics, each with its fix; null when there are none. */
 function refusalIn(diagnostics: readonly Diagnostic[]): string | null {
-  const errors = diagnostics.filter(({ severity, summary }) => severity === 'ERROR' && !isInterruption(summary));
+  // The user knows the reason of an interruption, and Terraform does not wait for this process.
+  const errors = diagnostics.filter(({ severity, isInterruption }) => severity === 'ERROR' && !isInterruption);
   return errors.length === 0 ? null : errors.map(({ summary, detail }) => `${summary}\n${detail}`).join('\n');
 }
 

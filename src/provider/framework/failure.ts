@@ -1,5 +1,5 @@
 import { maskShapes, QuorateError, reasonOf, visible } from '../../schema/index.js';
-import type { Diagnostic, PathStep } from '../protocol/index.js';
+import { type Diagnostic, Interrupted, type PathStep } from '../protocol/index.js';
 
 /** An update that failed after it changed something: the state keeps these computed attributes beside the error. */
 export class PartialFailure extends Error {
@@ -36,7 +36,8 @@ export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
   if (cause instanceof QuorateError) {
     return { severity: 'ERROR', summary: `${cause.code}: ${cause.message}`, detail: cause.fix };
   }
-  return { severity: 'ERROR', summary: maskShapes(reasonOf(cause)), detail: `This happened while ${doing}.` };
+  const failure = diagnostic('ERROR', maskShapes(reasonOf(cause)), `This happened while ${doing}.`);
+  return cause instanceof Interrupted ? { ...failure, isInterruption: true } : failure;
 }
 
 export function diagnostic(

@@ -130,6 +130,8 @@ export interface Diagnostic {
   readonly summary: string;
   readonly detail: string;
   readonly attribute?: WirePath;
+  /** Set if the work was cut short. It is not sent to Terraform. */
+  readonly isInterruption?: true;
 }
 
 /** The path as people write it in HCL: `members["a"].address`. */

@@ -32,6 +32,8 @@ export async function probeAudit(survey: Survey): Promise<void> {
           throw new Failure(
             (error as Error).message,
             `Before the upgrade, replace it by a device that this release accepts: \`CLI audit enable -path=NEW ${type} …\`${set.length > 0 ? ` (review its options ${set.join(', ')})` : ''}, then \`CLI audit disable ${path}\`.`,
+            [],
+            error,
           );
         }
       };

@@ -203,7 +203,7 @@ async function issues(survey: Survey, first: EngineClient, issuing: Issuing): Pr
   return async (engine) => {
     for (const [who, trial] of trials) {
       await trial(engine).catch((error: unknown) =>
-        withNewSwitches(new Error(`${who}${reasonOf(error)}`), engine, new Map([[role, settings]])),
+        withNewSwitches(new Error(`${who}${reasonOf(error)}`, { cause: error }), engine, new Map([[role, settings]])),
       );
     }
   };

@@ -76,14 +76,26 @@ export class Failure extends Error {
     readonly remedy: string | undefined,
     /** Checks whose failure would explain this one, as `KIND SUBJECT`. */
     readonly explainedBy: readonly string[] = [],
+    cause?: unknown,
   ) {
-    super(message);
+    super(message, { cause });
   }
+}
+
+/** Whether the engine has answered with an internal error, in this failure or its cause. */
+export function isInternalError(error: unknown): boolean {
+  if (error instanceof EngineError) return error.status === 500;
+  return error instanceof Error && isInternalError(error.cause);
 }
 
 /** The reason of a failure, fit for a report. */
 export function reasonForReport(error: unknown): string {
   return endOfOutput(reasonOf(error).replace(/\d+ errors? occurred: (\* )?/g, ''), 3);
+}
+
+/** A failed request, as this text followed by {@link withoutPath}. */
+export function requestFailure(text: string, cause: unknown, ...hidden: readonly string[]): Error {
+  return new Error(`${text} ${withoutPath(cause, ...hidden)}`, { cause });
 }
 
 /** The engine's response without the path of the request, which may be that of a secret. */
@@ -161,5 +173,6 @@ export async function withNewSwitches(
     reasonOf(error),
     `Change ${paths} or the values that it expands before the upgrade. Or, right after it, turn on the new setting that allows this, with \`CLI write\` and all other settings as they are: ${some(commands)}.`,
     error instanceof Failure ? error.explainedBy : [],
+    error,
   );
 }

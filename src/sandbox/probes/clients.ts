@@ -21,7 +21,7 @@ export function addClientCheck(
 ): void {
   const explain = (error: unknown): never => {
     const reason = error instanceof EngineError ? withoutPath(error) : reasonForReport(error);
-    throw new Failure(`${consequence}: ${reason}`, fix);
+    throw new Failure(`${consequence}: ${reason}`, fix, [], error);
   };
   const check = async (first: EngineClient): Promise<Trial> => {
     const trial = await prepare(first);

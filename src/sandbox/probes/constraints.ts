@@ -2,7 +2,7 @@ import { readPolicy } from '../../engine/formats/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { hexSha256 } from '../../lib/index.js';
 import { requestPath } from './api.js';
-import { type Fields, fields, NAME, withoutPath } from './check.js';
+import { type Fields, fields, NAME, requestFailure } from './check.js';
 import type { Constraints, Survey } from './survey.js';
 
 /*
@@ -45,7 +45,7 @@ export async function constraintProbe(
     .once(policy, () => survey.engine.policies.put(policy, text))
     .catch((error: unknown) => {
       const paths = rules.map(({ path }) => path);
-      throw new Error(`a policy for its requests cannot be written: ${withoutPath(error, ...paths)}`);
+      throw requestFailure('a policy for its requests cannot be written:', error, ...paths);
     });
   return async (engine) => {
     const client = await survey.identities.clientOf(engine, { policies: [policy] });

@@ -7,11 +7,11 @@ import {
   Failure,
   type Fields,
   NAME,
+  requestFailure,
   some,
   strings,
   type Trial,
   withNewSwitches,
-  withoutPath,
 } from './check.js';
 import { markerPolicy, type RuleProbe, ruleApplies } from './rules.js';
 import { aliasesOf, expanded, isTemplate, type Person, pathMatching, patternsOf } from './templates.js';
@@ -117,7 +117,7 @@ export class Identities {
       const asked = paths.slice(at, at + PATHS_AT_ONCE);
       const { data } = await engine
         .write('sys/capabilities', { token: client.tokenInUse, paths: asked })
-        .catch((error: unknown) => Promise.reject(new Error(`its requests fail with ${withoutPath(error, ...asked)}`)));
+        .catch((error: unknown) => Promise.reject(requestFailure('its requests fail with', error, ...asked)));
       found.push(...asked.map((path) => strings(data?.[path]).toSorted()));
     }
     return found;
@@ -166,7 +166,7 @@ export class Identities {
         const changed = rules.filter((rule) => now?.[labelOf(rule)] !== before[labelOf(rule)]);
         const shared = changed.some(({ pattern }) => isTemplate(pattern)) ? [] : changed.map(({ policy }) => policy);
         const causes = this.accessChecks(holder.person, shared);
-        await withNewSwitches(new Failure(reasonOf(error), undefined, causes), engine, templated);
+        await withNewSwitches(new Failure(reasonOf(error), undefined, causes, error), engine, templated);
       }
       await applies?.(engine);
     };
@@ -191,7 +191,7 @@ export class Identities {
     await survey
       .once(policy, () => first.policies.put(policy, text))
       .catch((error: unknown) => {
-        throw new Error(`a policy for its requests cannot be written: ${withoutPath(error, ...patterns)}`);
+        throw requestFailure('a policy for its requests cannot be written:', error, ...patterns);
       });
     return async (engine, queries) => {
       const client = await this.clientOf(engine, { policies: [policy] });

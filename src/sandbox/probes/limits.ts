@@ -32,7 +32,7 @@ export function limitChecks({ features, namespaces }: Inventory): Check[] {
           .inNamespace(namespace)
           .write(`${inside}encrypt/${NAME}`, body())
           .catch((error: unknown) => {
-            throw new Failure(`it is rejected with ${withoutPath(error)}`, LIMIT_FIX);
+            throw new Failure(`it is rejected with ${withoutPath(error)}`, LIMIT_FIX, [], error);
           });
     },
   }));

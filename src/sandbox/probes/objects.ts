@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type EngineClient, EngineError, enginePath } from '../../engine/index.js';
 import { parseDuration } from '../../schema/index.js';
 import { handlerOf, type Route } from './api.js';
-import { Failure, type Fields, must, same, some, spread, type Trial, withoutPath } from './check.js';
+import { Failure, type Fields, must, requestFailure, same, some, spread, type Trial } from './check.js';
 import type { Survey } from './survey.js';
 
 /** How many objects of one list are written back. */
@@ -119,7 +119,7 @@ async function keepsSettings(
     must(changes.length === 0, some(changes, '; '));
     if (!ignoredBefore) return;
     const ignoredNow = await write(engine).catch((error: unknown) => {
-      throw new Error(`it cannot be written back: ${withoutPath(error)}`);
+      throw requestFailure('it cannot be written back:', error);
     });
     const ignored = inUse.filter((name) => ignoredNow.includes(name) && !ignoredBefore.includes(name));
     if (ignored.length > 0) throw unsupported(ignored, 'ignores', []);

@@ -1,6 +1,6 @@
 import { type EngineClient, EngineError, enginePath, type Mount } from '../../engine/index.js';
 import { hexSha256 } from '../../lib/index.js';
-import { Failure, type Fields, fields, must, NAME, spread, type Trial, withoutPath } from './check.js';
+import { Failure, type Fields, fields, must, NAME, requestFailure, spread, type Trial, withoutPath } from './check.js';
 import type { Survey } from './survey.js';
 
 /** Limits for one mount. */
@@ -26,7 +26,7 @@ class Store {
       return fields(this.isVersioned ? data?.['data'] : data);
     } catch (error) {
       if (error instanceof EngineError && error.status === 404) return null;
-      throw new Error(`a secret cannot be read: ${withoutPath(error, name)}`);
+      throw requestFailure('a secret cannot be read:', error, name);
     }
   }
 
@@ -96,6 +96,8 @@ function unwritable(mount: string, data: Fields, error: unknown): never {
   throw new Failure(
     `one with ${values} fields, ${bytes} bytes and values of up to ${longest} characters cannot be written back: ${reason}`,
     `Raise the limit that the error mentions in the \`listener\` stanza (\`max_request_json_*\` for OpenBao, \`max_json_*\` for Vault), and rehearse with that \`--config\`. Or split such secrets: \`CLI kv list ${mount}\`.`,
+    [],
+    error,
   );
 }
 
@@ -114,7 +116,7 @@ async function walk(store: Store, engine: EngineClient): Promise<{ names: string
     level = [];
     for (const directory of chosen) {
       const listed = await store.list(engine, directory).catch((error: unknown) => {
-        throw new Error(`a directory cannot be listed: ${withoutPath(error, directory || '\0')}`);
+        throw requestFailure('a directory cannot be listed:', error, directory || '\0');
       });
       // No client can address an empty or relative segment.
       for (const name of listed.filter((one) => !/^\.{0,2}\/?$/.test(one))) {

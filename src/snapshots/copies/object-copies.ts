@@ -4,6 +4,7 @@ import { tryParseJson } from '../../lib/json.js';
 import { type Bucket, type Credentials, writeUnlessTaken } from '../../object-storage/bucket.js';
 import { openBucket } from '../../object-storage/open.js';
 import {
+  isNewerFormat,
   QuorateError,
   reasonOf,
   type SnapshotManifest,
@@ -13,7 +14,7 @@ import {
 } from '../../protocol/index.js';
 import { newestFirst } from '../order.js';
 import { asTaken, isConsistent } from './confirmation.js';
-import { DeletionDenied, KeyTaken, type SnapshotCopies, type StoredCopy } from './snapshot-copies.js';
+import { DeletionDenied, KeyTaken, type OnNewer, type SnapshotCopies, type StoredCopy } from './snapshot-copies.js';
 
 /**
  * How often a listing, a read, a deletion or a manifest is sent. An archive is sent once: the agent repeats failed
@@ -72,13 +73,13 @@ export class ObjectCopies implements SnapshotCopies {
   }
 
   async list(): Promise<readonly StoredCopy[]> {
-    const keys = new Set(await this.tell('list', () => this.bucket.list(this.root)));
+    const keys = new Set(await this.tell('list', null, () => this.bucket.list(this.root)));
     const found = [...keys].flatMap((key) => idIn(this.root, key) ?? []);
     const whole = found.filter((one) => keys.has(keyOf(this.root, one)));
     return newestFirst(whole.map((one) => ({ ...one, taken: dateOf(one.id) })));
   }
 
-  async manifest(copy: StoredCopy): Promise<SnapshotManifest | null> {
+  async manifest(copy: StoredCopy, onNewer?: OnNewer): Promise<SnapshotManifest | null> {
     const body = await this.get(manifestKeyOf(this.root, copy)).catch((error: unknown) => {
       if (error instanceof QuorateError && this.bucket.refusalOf(error.cause) === 'no-object') return null;
       throw error;
@@ -91,7 +92,7 @@ export class ObjectCopies implements SnapshotCopies {
       size += piece.length;
       if (size > MANIFEST_BYTES) return null;
     }
-    return manifestIn(Buffer.concat(pieces).toString(), copy);
+    return manifestIn(Buffer.concat(pieces).toString(), copy, onNewer);
   }
 
   async archive(copy: StoredCopy): Promise<Readable> {
@@ -100,12 +101,12 @@ export class ObjectCopies implements SnapshotCopies {
 
   async size(copy: StoredCopy): Promise<number | undefined> {
     const key = keyOf(this.root, copy);
-    return await this.tell(`read ${key}`, async () => (await this.bucket.head(key)).size);
+    return await this.tell('read', key, async () => (await this.bucket.head(key)).size);
   }
 
   async remove(copy: StoredCopy): Promise<void> {
     for (const key of [manifestKeyOf(this.root, copy), keyOf(this.root, copy)]) {
-      await this.tell(`delete ${key}`, () =>
+      await this.tell('delete', key, () =>
         this.bucket.delete(key).catch((error: unknown) => {
           throw this.bucket.refusalOf(error) === 'denied' ? new DeletionDenied(reasonOf(error)) : error;
         }),
@@ -124,7 +125,7 @@ export class ObjectCopies implements SnapshotCopies {
   }
 
   private async get(key: string): Promise<Readable> {
-    return (await this.tell(`read ${key}`, () => this.bucket.get(key))).body;
+    return (await this.tell('read', key, () => this.bucket.get(key))).body;
   }
 
   /** Writes an object unless its key is taken. @param assertSame whether an earlier attempt wrote what is there */
@@ -133,7 +134,7 @@ export class ObjectCopies implements SnapshotCopies {
     write: (key: string, only?: { absent: true }) => Promise<unknown>,
     assertSame: (key: string) => Promise<void>,
   ): Promise<void> {
-    await this.tell(`write ${key}`, async () => {
+    await this.tell('write', key, async () => {
       const isWritten = await writeUnlessTaken(this.bucket, (condition) => write(key, condition));
       if (!isWritten) await assertSame(key);
     });
@@ -147,13 +148,18 @@ export class ObjectCopies implements SnapshotCopies {
     if (hash.digest('hex') !== sha256) throw new KeyTaken('another object of the same size is there');
   }
 
-  private async tell<T>(what: string, work: () => Promise<T>): Promise<T> {
+  private async tell<T>(
+    action: 'list' | 'read' | 'write' | 'delete',
+    key: string | null,
+    work: () => Promise<T>,
+  ): Promise<T> {
     try {
       return await work();
     } catch (error) {
       // In the message, because `status` shows only that of an agent's failure.
       const isRejected =
-        what.startsWith('write') && ['encryption', 'unsupported'].includes(this.bucket.refusalOf(error) ?? '');
+        action === 'write' && ['encryption', 'unsupported'].includes(this.bucket.refusalOf(error) ?? '');
+      const what = key === null ? action : `${action} ${key}`;
       const hint = isRejected ? ' (if the storage cannot encrypt objects, set `serverSideEncryption: false`)' : '';
       throw new QuorateError(
         'QRT-SNAPSHOT-STORAGE',
@@ -188,8 +194,14 @@ export function idIn(root: string, key: string): Keyed | null {
 }
 
 /** The manifest in this text, null unless it is that of the copy under whose name it is stored. */
-export function manifestIn(text: string, { id, kind }: { readonly id: string; readonly kind: string }) {
-  const found = snapshotManifest.safeParse(tryParseJson(text)).data;
+export function manifestIn(
+  text: string,
+  { id, kind }: { readonly id: string; readonly kind: string },
+  onNewer?: OnNewer,
+) {
+  const stored = tryParseJson(text);
+  if (isNewerFormat(stored)) onNewer?.(id);
+  const found = snapshotManifest.safeParse(stored).data;
   return found?.id === id && found.kind === kind && isConsistent(found) ? asTaken(found) : null;
 }
 

@@ -17,6 +17,7 @@ const wanted = (prefix = '') => SLOTS.map((slot) => ({ slot, image: 'new', repla
 describe('blue/green', () => {
   const engine = { name: 'openbao', version: '2.7.2' } as const;
   const settings: PlanTimeSettings = {
+    environment: 'prod',
     ...{ engine, engineBefore: 'openbao', seal: 'static', formerSeal: null, sealBefore: 'static', returnTo: null },
     ...{ unattendedUnseal: true, allowUnknownVersionPair: false, hook: false, standby: false, balancer: true },
   };

@@ -22,7 +22,10 @@ export function loginName({ user, address }: Host): string {
   return user === null ? address : `${user}@${address}`;
 }
 
-/** The error for a failed login. Only a server that does not answer is `QRT-HOST-UNREACHABLE`. */
+/**
+ * The error for a failed login. Only a server that does not answer is `QRT-HOST-UNREACHABLE`. The cause of an error about
+ * the host key is what `ssh` has printed.
+ */
 export function loginError(host: Host, identityFile: string | null, failed: FailedLogin): QuorateError {
   const { output, timedOut } = failed;
   const said = messagesIn(output);
@@ -54,6 +57,7 @@ export function loginError(host: Host, identityFile: string | null, failed: Fail
       host.host_key === null
         ? `Nothing was sent to it. If the host was reinstalled, correct its entry in known_hosts. ${tryIt}`
         : 'Nothing was sent to it. If the host was reinstalled, put its new key into the stack as `hostKey`.',
+      { cause: new Error(quote) },
     );
   }
   if (/Host key verification failed/.test(said)) {
@@ -61,6 +65,7 @@ export function loginError(host: Host, identityFile: string | null, failed: Fail
       'QRT-HOST-UNKNOWN',
       `the host ${host.address} has no hostKey in the stack, and its key is not in known_hosts: ${quote}`,
       `Nothing was sent to it. Run \`${commandFor(host, identityFile)}\` and verify the fingerprint, or put the host's /etc/ssh/ssh_host_ed25519_key.pub into the stack as its \`hostKey\`.`,
+      { cause: new Error(quote) },
     );
   }
   if (!isRefusal(output)) return cannotLogIn(host, quote, tryIt);
@@ -129,7 +134,7 @@ function messagesIn(output: string): string {
     .join('\n');
 }
 
-function commandFor(host: Host, identityFile: string | null): string {
+export function commandFor(host: Host, identityFile: string | null): string {
   const key = identityFile === null ? [] : ['-i', identityFile];
   const port = host.port === null ? [] : ['-p', String(host.port)];
   return ['ssh', ...key, ...port, loginName(host)].map(shellWord).join(' ');

@@ -106,6 +106,7 @@ function awaitAgents(ctx: PlanContext, nodes: readonly string[]): Decision {
         'QRT-NODE-UNREACHABLE',
         `No answer from ${list(nodes)}, and a cluster is initialized only when every node is known to be empty.${said[0] ?? ''}`,
         `Check \`quorate logs ${ctx.desired.environment}\`, or replace the machine, then deploy again.`,
+        nodes,
       ),
   });
 }

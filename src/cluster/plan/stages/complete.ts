@@ -30,7 +30,9 @@ function late(ctx: PlanContext, missing: readonly string[]): Decision {
   const failed = missing.some((id) => ctx.newcomers.includes(id) && nodeOf(ctx, id).report !== null);
   if (failed && isRollout(ctx)) return turnDown(ctx, found);
   const role = ctx.following.length > 0 ? 'voter or follower' : 'voter';
-  return held('QRT-NODE-DOWN', `${found}. Every node of the stack has to be a live ${role}.`, fixFor(ctx, missing));
+  const message = `${found}. Every node of the stack has to be a live ${role}.`;
+  const silent = missing.filter((id) => nodeOf(ctx, id).report === null);
+  return held('QRT-NODE-DOWN', message, fixFor(ctx, missing), silent);
 }
 
 /** Names a command for each of these nodes. A node that answers is not replaced by a deploy, however often it is run. */

@@ -44,7 +44,7 @@ export const endOutage: Stage = (ctx) => {
   // An engine that stays silent to its own agent for the whole wait serves nobody.
   const unseen = possibleLeaders(observed).filter((id) => nodeOf(ctx, id).report === null);
   if (unseen.length > 0) return awaitAnswers(ctx, unseen);
-  const { fix, patience } = outageCause(ctx);
+  const { fix, patience, lost } = outageCause(ctx);
   return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
@@ -52,18 +52,20 @@ export const endOutage: Stage = (ctx) => {
     reason: `no node is active: ${describe(observed.nodes)}`,
     // The standbys of a deadlocked leader look cut off, which is otherwise reported before `wakeLeader` has its turn.
     patience: memberHangs(ctx) ? Math.max(patience, ctx.desired.timing.hang) : patience,
-    late: () => held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, fix),
+    late: () =>
+      held('QRT-NO-LEADER', `No node of ${list(nodes)} became active: ${describe(observed.nodes)}.`, fix, lost),
   });
 };
 
 function awaitAnswers(ctx: PlanContext, unseen: readonly string[]): Decision {
-  const problem = unknownLeader(unseen, ctx.desired.environment, outageCause(ctx).fix);
+  const { fix, lost } = outageCause(ctx);
+  const problem = unknownLeader(unseen, ctx.desired.environment, fix);
   return waitFor(ctx, {
     phase: 'initialize',
     until: 'leader',
     nodes: [],
     reason: problem.message,
-    late: () => held(problem.code, problem.message, problem.fix),
+    late: () => held(problem.code, problem.message, problem.fix, lost),
   });
 }
 

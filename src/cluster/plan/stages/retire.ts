@@ -21,6 +21,7 @@ export const checkUnknown: Stage = (ctx) => {
         'QRT-NODE-UNKNOWN',
         `${states}: no answer, and it is not known to be down; it is not removed.`,
         `Wait until the platform reports its state, or declare it lost: quorate node remove ${ctx.desired.environment} ${unknown[0] ?? 'NODE'} --lost.`,
+        unknown,
       ),
   });
 };

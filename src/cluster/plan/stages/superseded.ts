@@ -41,6 +41,7 @@ export const dropSuperseded: Stage = (ctx) => {
         'QRT-NODE-UNKNOWN',
         `No answer from ${list(superseded)}, left over from an earlier attempt; it is not known to be down.`,
         `Wait until the platform reports its state, or declare it lost: quorate node remove ${ctx.desired.environment} ${superseded[0] ?? 'NODE'} --lost.`,
+        superseded,
       ),
   });
 };

@@ -1,6 +1,6 @@
 // Which settings of an installation a stack can have. Text is copied only from attributes that are known to hold no
 // secret, and what is left behind is listed without its value.
-import { engineCapabilities, optionsProblem } from '../../../engine/index.js';
+import { engineCapabilities, optionsProblem, refusedKeys } from '../../../engine/index.js';
 import {
   type EngineOptions,
   engineOptions,
@@ -19,9 +19,11 @@ export interface CarriedOver {
   readonly options: EngineOptions;
   /** Properties of `HaCluster`. */
   readonly cluster: Readonly<Record<string, unknown>>;
-  /** The others, as `NAME: reason`. */
-  readonly left: readonly string[];
+  readonly left: readonly LeftBehind[];
 }
+
+/** A setting that the stack does not have. */
+type LeftBehind = readonly [name: string, reason: string];
 
 type Tree = Readonly<Record<string, unknown>>;
 type Convert = (text: string) => unknown;
@@ -82,7 +84,7 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
   const { cluster, left } = clusterOf({ installation, settings, process });
   const named = engineOptions.safeParse({ cluster_name: installation.clusterName }).data;
   let [options, configuration]: [Tree, Tree] = [{ ...named }, {}];
-  if (!named && installation.clusterName) left.push('cluster_name: `clusterName` takes printable ASCII characters');
+  if (!named && installation.clusterName) left.push(['cluster_name', '`clusterName` takes printable ASCII characters']);
   const rank = ([name]: readonly [string, Setting]) => OPTIONS.findIndex(([attribute]) => attribute.test(name));
   const latest = new Map(settings.all.map((one) => [one.path.join('.'), withPlainBoolean(one)]));
   for (const [name, { path, value }] of [...latest].sort((a, b) => rank(a) - rank(b))) {
@@ -101,7 +103,7 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
       problem = REASONS.find(([pattern]) => pattern.test(name))?.[1] ?? verbatimProblem(name, { path, value });
       if (problem === null) configuration = withValue(configuration, path, typed({ path, value }));
     }
-    if (problem !== null) left.push(`${name}: ${problem}`);
+    if (problem !== null) left.push([name, problem]);
   }
   const known = [
     ...Object.keys(OVERRIDES),
@@ -113,10 +115,8 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
   ];
   const isKnown = (name: string) => known.includes(name) || known.includes(name.replace(/^BAO_/, 'VAULT_'));
   const variables = Object.keys(process.env).filter((name) => VARIABLES.test(name) && !isKnown(name));
-  left.push(
-    ...variables.map((name) => `${name}: nodes get no environment variables`),
-    ...process.flags.flatMap(([name]) => (/^(config$|log-)/.test(name) ? [] : `-${name}: nodes get no flags`)),
-  );
+  for (const name of variables) left.push([name, 'nodes get no environment variables']);
+  for (const [name] of process.flags) if (!/^(config$|log-)/.test(name)) left.push([`-${name}`, 'nodes get no flags']);
   // Once a node has been the leader, the old installation can lead again only if the cluster has a device that it can open.
   if (!engineCapabilities(installation.engine).auditByApi && !configuration['audit'])
     configuration = withValue(configuration, ['audit', 'file', 'stdout', 'options', 'file_path'], 'stdout');
@@ -124,7 +124,7 @@ export function carryOver({ installation, settings, process }: Omit<Discovery, '
   return {
     options: engineOptions.parse({ ...options, ...verbatim }),
     cluster,
-    left: left.map((line) => visible(line)),
+    left: left.map(([name, reason]) => [visible(name), visible(reason)]),
   };
 }
 
@@ -150,13 +150,11 @@ function clusterOf({ installation: { engine }, settings, process: { env } }: Omi
     ...(maxEntrySize && { maxEntrySize }),
     ...(proxy && { proxy }),
   };
-  const left = [
-    ...(size && !maxEntrySize ? ['storage.raft.max_entry_size: `maxEntrySize` takes 1 to 32 MiB'] : []),
-    ...(url && !proxy ? ['HTTPS_PROXY: `proxy` takes http://host:port, without a login'] : []),
-    ...(hasStandbyReadsByDefault
-      ? ['reads on standbys: the leader will answer them, unless you set `standbyReads: true`']
-      : []),
-  ];
+  const left: LeftBehind[] = [];
+  if (size && !maxEntrySize) left.push(['storage.raft.max_entry_size', '`maxEntrySize` takes 1 to 32 MiB']);
+  if (url && !proxy) left.push(['HTTPS_PROXY', '`proxy` takes http://host:port, without a login']);
+  if (hasStandbyReadsByDefault)
+    left.push(['reads on standbys', 'the leader will answer them, unless you set `standbyReads: true`']);
   return { cluster, left };
 }
 
@@ -164,9 +162,9 @@ function clusterOf({ installation: { engine }, settings, process: { env } }: Omi
 function verbatimProblem(name: string, { path, value }: Setting): string | null {
   // As text, so that a numeric PIN counts as a secret.
   const checked = path[0] === 'audit' ? typed({ path, value }) : value;
-  const refused = optionsProblem({ configuration: JSON.stringify(withValue({}, path, checked)) });
-  if (refused !== null)
-    return refused.replace(/^configuration:? [^:]*(?:(is a secret).*|: )/, '$1').replace(/; leave it out$/, '');
+  const configuration = JSON.stringify(withValue({}, path, checked));
+  const refused = optionsProblem({ configuration });
+  if (refused !== null) return refusedKeys(configuration)[0]?.reason ?? refused;
   const isPlain = SECTION.test(name) && (typed({ path, value }) !== value || parseDuration(`${value}`) >= 0);
   return isPlain || TEXT.test(name) ? null : 'unless it is a secret, add it to the option `configuration`';
 }
@@ -182,7 +180,7 @@ function withValue(tree: Tree, [name = '', ...below]: readonly string[], value: 
 }
 
 /** What a stack with the settings of the first server leaves behind of all. */
-export function leftBehind(servers: readonly (readonly [address: string, CarriedOver])[]): string[] {
+export function leftBehind(servers: readonly (readonly [address: string, CarriedOver])[]): LeftBehind[] {
   const [first, ...others] = servers.map(([address, { options, cluster }]) => {
     const values: Tree = { ...options, ...cluster };
     return { address, values };
@@ -190,7 +188,7 @@ export function leftBehind(servers: readonly (readonly [address: string, Carried
   const differing = others.flatMap(({ address, values }) =>
     Object.keys({ ...first?.values, ...values })
       .filter((name) => JSON.stringify(values[name]) !== JSON.stringify(first?.values[name]))
-      .map((name) => `${name} of ${address}: all nodes get that of ${first?.address}`),
+      .map((name): LeftBehind => [`${name} of ${address}`, `all nodes get that of ${first?.address}`]),
   );
-  return [...new Set([...servers.flatMap(([, { left }]) => left), ...differing])];
+  return [...new Map([...servers.flatMap(([, { left }]) => left), ...differing])];
 }

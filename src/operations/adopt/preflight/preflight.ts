@@ -97,7 +97,7 @@ async function check(request: PreflightRequest, stack: PlannedStack, servers: re
     // Before any holder is asked for a share.
     assertMaySkip(stack.engine, copyObstacles(stack, secret));
     const shares = stack.seal.type === 'shamir' ? await request.shares((await leader.sealStatus()).t) : [];
-    const left = leftBehind(running.map((one) => [one.address, carryOver(one)])).map((line) => line.split(': ')[0]);
+    const left = leftBehind(running.map((one) => [one.address, carryOver(one)])).map(([name]) => name);
     request.progress('listing what depends on the installation');
     const dependents = merged(
       await Promise.all(running.map(async (one) => [one.address, await dependentsOn(one, stack, devices)] as const)),

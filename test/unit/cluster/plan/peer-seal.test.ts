@@ -48,6 +48,7 @@ describe.each([
   { name: 'openbao', version: '2.7.2' },
 ] as const)("Terraform's plan of a peer seal on $name", (engine) => {
   const settings: PlanTimeSettings = {
+    environment: 'prod',
     engine,
     engineBefore: engine.name,
     seal: 'peers',

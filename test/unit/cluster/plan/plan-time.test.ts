@@ -10,6 +10,7 @@ import { engineCapabilities } from '../../../../src/engine/index.js';
 
 const SLOTS = ['a', 'b', 'c'];
 const SETTINGS: PlanTimeSettings = {
+  environment: 'prod',
   engine: { name: 'vault', version: '1.21.1' },
   seal: 'transit',
   formerSeal: null,
