@@ -22,6 +22,18 @@ find . -type d \\( -name data -o -name logs -o -name snapshots \\) -prune -o -ty
 const RECORDS = `cd ${SHARED}
 find state/terraform.tfstate store/cluster store/custody store/machines -type f ! -name '*last-check*' ! -name '*routine*' -exec sha256sum {} + | sort -k 2`;
 
+/**
+ * Six engines share this host's cores with Terraform and the clients, and starved engines begin elections in which
+ * requests fail. So they get the cores first. Linux ranks sessions, and then the threads within each. systemd reads `$$` as `$`.
+ */
+const ENGINES_FIRST = `while :; do
+  for pid in $$(grep -lxs bao /proc/[0-9]*/comm | cut -d / -f 3); do
+    echo -15 > /proc/$$pid/autogroup
+    renice -n -15 -p $$(ls /proc/$$pid/task) > /dev/null
+  done
+  sleep 2
+done`;
+
 /** Between two requests of a client. */
 const PAUSE_MS = 200;
 
@@ -91,7 +103,11 @@ export function upgrade(scenario: Scenario): void {
     };
     await (await team.admin()).read(AUDITED);
     const [target, term] = [await team.target(), await termOf(team)];
+    await team.onAll(
+      `systemd-run --quiet --collect --unit engines-first -p RuntimeMaxSec=900 sh -c '${ENGINES_FIRST}'`,
+    );
     clients = await losingNothing(team, () => withStrictClients(target, () => team.counting(one, deploy), PAUSE_MS));
+    await team.onAll('systemctl stop engines-first');
     elections = (await termOf(team)) - term;
     const text = clients.result;
     expect(text).toContain('for a moment no host may fail');
@@ -107,13 +123,12 @@ export function upgrade(scenario: Scenario): void {
     expect(nodeOn(await team.lab.status(), one).address).toBe(`${one.address}:8220`);
   });
 
-  test('it failed no request of clients that never retry, as its report says', ({ skip }) => {
+  test('it failed no request of clients that never retry, as its report says', () => {
     process.stdout.write(`upgrade: ${describeOutcome(clients)}, ${elections} Raft terms\n`);
     expect(clients.requests).toBeGreaterThan(200);
     expect(clients.result).toMatch(/: \d+ of \d+ requests failed, slowest [\d.]+ s, 3 machines replaced/);
-    skip(elections > 1 && clients.failures.length > 0, 'nothing holds clients in the elections of starved engines');
     expect(clients.failures).toEqual([]);
-    if (elections === 1) expect(clients.result).toMatch(/: 0 of \d+ requests failed/);
+    expect(clients.result).toMatch(/: 0 of \d+ requests failed/);
   });
 
   test('it changed the leader once, and restarted no engine that served', async () => {
