@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { type ClusterSpec, destroyedUrlProblems, type Observation, readPublishedUrls } from '../cluster/index.js';
 import {
   assertCurrentStore,
+  assertNoOldAgents,
   assertOwnStore,
   type Environment,
   environmentOf,
@@ -33,6 +34,7 @@ export function planCommand(io: CommandIO = processIO): Command {
       runCommand(io, EXIT.failed, async () => {
         const environment = environmentOf(io.cwd, name);
         await assertOwnStore(environment);
+        await assertNoOldAgents(environment);
         const observed = await observeWithSettings(environment);
         if (!observed) throw notDeployed(environment);
         await assertCurrentStore(environment, observed.observation);

@@ -1,6 +1,6 @@
 // Compares every object in Terraform's state with the environment's store, before it is read, planned or changed.
 import { membersOf, readSpec } from '../cluster/index.js';
-import { assertNotOlder, assertOwnStore, type Environment } from '../environment/index.js';
+import { assertNoOldAgents, assertNotOlder, assertOwnStore, type Environment } from '../environment/index.js';
 import { hasRecordOf, isRemote } from '../platforms/index.js';
 import { QuorateError } from '../schema/index.js';
 import {
@@ -31,6 +31,9 @@ export const ownership: Guard<Deployment> = {
     const environment = provider.environment(name);
     await provider.once(`version of ${name}`, () => assertNotOlder(environment));
     await provider.once(`own store of ${name}`, () => assertOwnStore(environment));
+    // The plan has only warned if it could have been that of a destroy.
+    if (call === 'apply' && wanted !== null)
+      await provider.once(`agents of ${name}`, () => assertNoOldAgents(environment));
     if (prior !== null) return await checkStored(environment, object);
     // An environment of an earlier release gets its identity when its cluster has converged, not before.
     if (call === 'apply') await provider.once(`identity of ${name}`, () => identifyNew(environment));

@@ -1,7 +1,9 @@
 // Refuses a plan for what the cluster and its store show. Terraform's state is not enough: after a failed deploy it
 // describes the cluster as it was before.
 import { type ClusterSpec, type Desired, desiredOf, type Observed, problemError } from '../cluster/index.js';
+import { oldAgentsError } from '../environment/index.js';
 import { assertInputsUsable, deployRefusal, type Refusal } from '../operations/deploy/refusal.js';
+import { isRemote } from '../platforms/index.js';
 import { type EngineRelease, runOptions } from '../schema/index.js';
 import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
@@ -27,6 +29,9 @@ export async function refuseEarly(ctx: Context): Promise<void> {
   if (!current) return;
   const spec = knownSpec(config, prior ?? current.spec);
   const deploys = runOptions(process.env).deploying;
+  const oldAgents = await oldAgentsError(environment, deploys || !(await isRemote(environment)));
+  if (oldAgents && !mayBeDestroy(ctx, deploys)) throw oldAgents;
+  if (oldAgents) ctx.warn(`${oldAgents.code}: ${oldAgents.message}`, oldAgents.fix);
   if (current.observation) {
     const desired = plannedDesired(config, spec);
     const observed = withReleases(current.observation.observed, [
@@ -46,7 +51,8 @@ export async function refuseEarly(ctx: Context): Promise<void> {
 }
 
 /** Whether a refusal that no edit of the stack ends can be an error without blocking its own fix. */
-function mayFailPlan({ prior, config }: Context, { code }: Refusal, desired: Desired, deploys: boolean): boolean {
+function mayFailPlan(ctx: Context, { code }: Refusal, desired: Desired, deploys: boolean): boolean {
+  const { prior, config } = ctx;
   if (prior === null) return deploys;
   if (prior.deletion_protection && config.deletion_protection === false) return false;
   // A recovery needs its machines, and only a deploy brings them back.
@@ -54,8 +60,12 @@ function mayFailPlan({ prior, config }: Context, { code }: Refusal, desired: Des
     ({ slot, machine_id }) => prior.down.includes(slot) || desired.nodes.some(({ id }) => id === machine_id),
   );
   if (code !== 'QRT-MOVED' && prior.down.length > 0 && keepsRunningNodes) return false;
-  // A destroy begins with an ordinary plan, and Terraform does not tell providers which it is.
-  return deploys || prior.deletion_protection;
+  return !mayBeDestroy(ctx, deploys);
+}
+
+/** A destroy begins with an ordinary plan, and Terraform does not tell providers which it is. */
+function mayBeDestroy({ prior }: Context, deploys: boolean): boolean {
+  return !deploys && !prior?.deletion_protection;
 }
 
 /** The planned cluster, with the earlier value of each attribute that is unknown until apply. */

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import type { Environment } from '../../environment/index.js';
 import {
   assertCurrentStore,
+  assertNoOldAgents,
   assertNotOlder,
   assertOwnStore,
   leavePlanningAccess,
@@ -34,12 +35,15 @@ export interface Operation {
 /** How long resources wait for the lock: two of one apply may need it right after each other. Commands do not wait. */
 const HAND_OVER_MS = 1_000;
 
+/** Nobody has to upgrade a cluster in order to get rid of it, or to get its data back. */
+const WITH_ANY_AGENT = ['destroy', 'restore'];
+
 /**
  * Runs `work` under the environment's lock, and records its start and its end in the journal.
  *
  * @throws QuorateError `QRT-LOCKED` naming who holds the lock and since when, `QRT-LOCK-LOST` when it was lost, and
  * `QRT-FOREIGN-STORE` or `QRT-STORE-OUTDATED` when the store does not describe this environment's machines;
- * `QRT-OLDER-QUORATE` when a newer Quorate has deployed it.
+ * `QRT-OLDER-QUORATE` when a newer Quorate has deployed it; `QRT-OLD-AGENTS`.
  */
 export async function operate<T>(
   environment: Environment,
@@ -51,6 +55,7 @@ export async function operate<T>(
   await assertNotOlder(environment);
   await assertOwnStore(environment);
   await assertCurrentStore(environment);
+  await assertAgentsFit(environment, kind);
   const id = newOperationId(kind);
   const others = await copiedFrom(environment);
   const lock = await MultiStoreLock.acquire(environment.store, others, { operation: id, signal, wait });
@@ -71,6 +76,11 @@ export async function operate<T>(
   } finally {
     await lock.release();
   }
+}
+
+/** @throws QuorateError `QRT-OLD-AGENTS` if the cluster's agents are too old for this kind of operation */
+export async function assertAgentsFit(environment: Environment, kind: string): Promise<void> {
+  if (!WITH_ANY_AGENT.includes(kind)) await assertNoOldAgents(environment);
 }
 
 /** What others read of an environment. */

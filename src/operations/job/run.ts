@@ -3,7 +3,7 @@ import { assertCurrentStore, type Environment, withCluster } from '../../environ
 import { describeStep } from '../../schema/index.js';
 import { interruptedSteps } from '../../state/index.js';
 import { type Preparation, runJob, warningOf } from './job.js';
-import { type Operation, operate } from './operate.js';
+import { assertAgentsFit, type Operation, operate } from './operate.js';
 import { trialWithAuditLog } from './version-trial.js';
 
 /** A step as `--plan` shows it. */
@@ -23,6 +23,7 @@ export async function foresee(
   progress: (line: string) => void = () => undefined,
 ): Promise<readonly ForeseenStep[]> {
   await assertCurrentStore(environment);
+  await assertAgentsFit(environment, kind);
   const interrupted = await interruptedSteps(environment.store, kind);
   return await withCluster(environment, spec, async (access) => {
     const { steps } = await prepare({ access, spec, signal }, interrupted);

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { MOUNT } from '../../support/labs/lab-access.js';
+import { expectOldAgentsRefused, PREVIOUS_RELEASE } from '../../support/labs/old-agents.js';
 import { builtRelease, hasRelease } from '../../support/labs/released.js';
 import { losingNothing, snapshotsOf, takeSnapshotsOfTwoDays } from '../../support/platforms/hosts/inventory.js';
 import { Team } from '../../support/platforms/hosts/team.js';
@@ -50,9 +51,17 @@ describe.runIf(isPossible)(`servers, administrators and a shared store that ${CO
     team.lab.installPackage();
   });
 
-  test('are healthy according to this version, with the same nodes', async () => {
+  test('are refused by this version, and keep their nodes', async () => {
+    await expectOldAgentsRefused(team.lab);
+    team.lab.installPackage(await builtRelease(PREVIOUS_RELEASE));
     const nodes = released.nodes.map(({ id }) => ({ id }));
-    expect(await team.lab.status()).toMatchObject({ healthy: true, cluster_id: released.cluster_id, nodes });
+    expect(await team.lab.status()).toMatchObject({ cluster_id: released.cluster_id, leader: released.leader, nodes });
+  });
+
+  test('are healthy according to this version after a deploy of the previous release', async () => {
+    await team.deploy();
+    team.lab.installPackage();
+    expect(await team.lab.status()).toMatchObject({ healthy: true, cluster_id: released.cluster_id });
   });
 
   test("the release's shares open its snapshot", () => team.verifyBackup());
