@@ -24,7 +24,7 @@ export class AgentCalls {
     return this.answerOf(request, await this.send(request));
   }
 
-  /** Null when the agent is from an earlier version and has no such command. */
+  /** Null when the agent has no such command: it is from 0.4.0, or the command needs a packet filter. */
   protected async callIfKnown(request: AgentRequest): Promise<{ readonly answer: unknown } | null> {
     const reply = await this.send(request);
     return reply.status === NO_SUCH_COMMAND ? null : { answer: this.answerOf(request, reply) };

@@ -87,11 +87,10 @@ export class AgentClient extends AgentCalls {
     return agentStatus.parse(await this.call({ method: 'GET', path, ...limits }));
   }
 
-  /** The logs of agent and engine. Null when the agent is from an earlier version, which cannot send them. */
-  async logs({ lines, agent, engine }: LogsRequest, signal?: AbortSignal): Promise<LogsReply | null> {
+  /** The logs of agent and engine. */
+  async logs({ lines, agent, engine }: LogsRequest, signal?: AbortSignal): Promise<LogsReply> {
     const query = new URLSearchParams({ lines: `${lines}`, ...(agent && { agent }), ...(engine && { engine }) });
-    const known = await this.callIfKnown({ method: 'GET', path: `/v1/logs?${query}`, signal });
-    return known && logsReply.parse(known.answer);
+    return logsReply.parse(await this.call({ method: 'GET', path: `/v1/logs?${query}`, signal }));
   }
 
   /** A certificate request for the machine's own key. The private key never leaves the machine. */
@@ -154,13 +153,11 @@ export class AgentClient extends AgentCalls {
 
   /**
    * Sends one request of a share holders' ceremony to the engine, through its agent. Null when the engine's own port
-   * has to take it: the engine cannot be closed to strangers, or the agent is from an earlier version, which leaves that
-   * port open.
+   * has to take it, because the engine cannot be closed to strangers.
    */
   async ceremony(body: CeremonyRequest): Promise<CeremonyReply | null> {
     const path = '/v1/ceremony';
-    const known = await this.callIfKnown({ method: 'POST', path, body, timeoutMs: CEREMONY_TIMEOUT_MS });
-    return known && ceremonyReply.parse(known.answer);
+    return ceremonyReply.parse(await this.call({ method: 'POST', path, body, timeoutMs: CEREMONY_TIMEOUT_MS }));
   }
 
   /** The plugins that are built into the engine of the node's image. */
@@ -168,14 +165,13 @@ export class AgentClient extends AgentCalls {
     return pluginList.parse(await this.call({ method: 'GET', path: '/v1/plugins', timeoutMs: RESTART_TIMEOUT_MS }));
   }
 
-  /** Has the node request a URL. Null when the agent is from an earlier version, which cannot do this. */
-  async testOutbound(body: OutboundRequest): Promise<OutboundReply | null> {
+  /** Has the node request a URL. */
+  async testOutbound(body: OutboundRequest): Promise<OutboundReply> {
     const timeoutMs = OUTBOUND_LIMIT_MS + DEFAULT_TIMEOUT_MS * this.slowness;
-    const known = await this.callIfKnown({ method: 'POST', path: '/v1/outbound', body, timeoutMs });
-    return known && outboundReply.parse(known.answer);
+    return outboundReply.parse(await this.call({ method: 'POST', path: '/v1/outbound', body, timeoutMs }));
   }
 
-  /** Has the node probe a bucket. Null when the agent is from an earlier version, which cannot do this. */
+  /** Has the node probe a bucket. Null when the agent is from 0.4.0, which cannot do this. */
   async probeBucket(body: BucketProbeRequest): Promise<BucketProbeReply | null> {
     const timeoutMs = BUCKET_PROBE_LIMIT_MS + DEFAULT_TIMEOUT_MS * this.slowness;
     const known = await this.callIfKnown({ method: 'POST', path: '/v1/bucket/probe', body, timeoutMs });
@@ -194,7 +190,7 @@ export class AgentClient extends AgentCalls {
   }
 
   /**
-   * Has the node get ready to hold its clients. False if it has none, no packet filter, or an agent of an earlier version.
+   * Has the node get ready to hold its clients. False if it has none, or no packet filter.
    *
    * @param shared whether another process may serve its server's port; requests in progress are not awaited then
    */
@@ -221,14 +217,14 @@ export class AgentClient extends AgentCalls {
 
   /**
    * Keeps clients away from an admitted node, or lets them return. The agent lets them return by itself after 30 s.
-   * False if the node has no packet filter, or an agent of an earlier version.
+   * False if the node has no packet filter.
    */
   async setSuspended(suspended: boolean): Promise<boolean> {
     const timeoutMs = ADMISSION_TIMEOUT_MS * this.slowness;
     return (await this.callIfKnown({ method: 'PUT', path: '/v1/suspended', body: { suspended }, timeoutMs })) !== null;
   }
 
-  /** How many connections a withdrawn or suspended node still has. Null if it has no packet filter, or an agent of an earlier version. */
+  /** How many connections a withdrawn or suspended node still has. Null if it has no packet filter. */
   async drainConnections({ closeIdle = false } = {}): Promise<number | null> {
     const body = { close_idle: closeIdle };
     const known = await this.callIfKnown({ method: 'POST', path: '/v1/connections/drain', body });
@@ -241,12 +237,12 @@ export class AgentClient extends AgentCalls {
     return relay ? () => relay(ENGINE_RELAY) : null;
   }
 
-  /** Tells a node that is about to give up leadership where its clients go. Agents of earlier versions do not know it. */
+  /** Tells a node that is about to give up leadership where its clients go. */
   async setSuccessors(addresses: readonly string[]): Promise<void> {
-    await this.callIfKnown({ method: 'PUT', path: '/v1/successors', body: { addresses } });
+    await this.call({ method: 'PUT', path: '/v1/successors', body: { addresses } });
   }
 
-  /** With `kill` the engine gets no time to shut down. Agents of earlier versions give it 15 s all the same. */
+  /** With `kill` the engine gets no time to shut down. */
   async restart({ kill = false } = {}): Promise<void> {
     await this.call({ method: 'POST', path: `/v1/restart${kill ? '?kill' : ''}`, timeoutMs: RESTART_TIMEOUT_MS });
   }
@@ -262,19 +258,17 @@ export class AgentClient extends AgentCalls {
   }
 
   /**
-   * Copies the snapshots that have no copy yet. An agent of an earlier version cannot do this: its machine is destroyed
-   * without it.
+   * Copies the snapshots that have no copy yet.
    *
    * @throws QuorateError `QRT-SNAPSHOT-STORAGE` when the storage does not take a snapshot
    */
   async drainSnapshots(): Promise<void> {
-    await this.callIfKnown({ method: 'POST', path: '/v1/snapshots/drain', timeoutMs: RESTART_TIMEOUT_MS });
+    await this.call({ method: 'POST', path: '/v1/snapshots/drain', timeoutMs: RESTART_TIMEOUT_MS });
   }
 
-  /** The snapshots on the node's disk, newest first. An agent of an earlier version cannot list them: then none. */
+  /** The snapshots on the node's disk, newest first. */
   async snapshotList(): Promise<SnapshotList> {
-    const known = await this.callIfKnown({ method: 'GET', path: '/v1/snapshots' });
-    return known === null ? { snapshots: [] } : snapshotList.parse(known.answer);
+    return snapshotList.parse(await this.call({ method: 'GET', path: '/v1/snapshots' }));
   }
 
   /** Lets another node download one snapshot from this one. */
@@ -328,27 +322,24 @@ export class AgentClient extends AgentCalls {
   }
 
   /**
-   * Has the node take a snapshot from its engine and copy it to object storage. Null when the agent is from an earlier
-   * version, which cannot do this.
+   * Has the node take a snapshot from its engine and copy it to object storage.
    *
    * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the snapshot
    */
-  async takeSnapshot(body: TakeRequest, signal: AbortSignal): Promise<SnapshotManifest | null> {
+  async takeSnapshot(body: TakeRequest, signal: AbortSignal): Promise<SnapshotManifest> {
     const path = '/v1/snapshots/take';
-    const known = await this.callIfKnown({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
-    return known && snapshotManifest.parse(known.answer);
+    return snapshotManifest.parse(
+      await this.call({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal }),
+    );
   }
 
   /**
-   * Has the node fetch a snapshot from object storage, unless it has it, and verify it. False when the agent is of an
-   * earlier version, which cannot do this.
+   * Has the node fetch a snapshot from object storage, unless it has it, and verify it.
    *
    * @throws QuorateError `QRT-SNAPSHOT-STORAGE`, or what is wrong with the snapshot
    */
-  async fetchSnapshot(body: SnapshotManifest, signal: AbortSignal): Promise<boolean> {
-    const path = '/v1/snapshots/fetch';
-    const known = await this.callIfKnown({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
-    return known !== null;
+  async fetchSnapshot(body: SnapshotManifest, signal: AbortSignal): Promise<void> {
+    await this.call({ method: 'POST', path: '/v1/snapshots/fetch', body, timeoutMs: TRANSFER_TIMEOUT_MS, signal });
   }
 
   /**

@@ -17,7 +17,7 @@ export class AuditClient extends AgentCalls {
     await this.callIfKnown({ method: 'POST', path: '/v1/audit/archive', timeoutMs: TIMEOUT_MS, signal });
   }
 
-  /** The lines that only this node has. Null when its agent is from an earlier version, which cannot send them. */
+  /** The lines that only this node has. Null when its agent is from 0.4.0, which cannot send them. */
   async unarchived(signal?: AbortSignal): Promise<AsyncIterable<AuditFile> | null> {
     const request = { method: 'POST', path: '/v1/audit/read', timeoutMs: TIMEOUT_MS, signal } as const;
     const first = await this.callIfKnown({ ...request, body: {} });

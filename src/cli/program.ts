@@ -5,7 +5,7 @@ import { QuorateError } from '../schema/index.js';
 
 type Listed = readonly [summary: string, load: (io: CommandIO) => Promise<Command>];
 
-/** The commands of `node`. Released versions had them at the top, where they still work, unlisted. */
+/** The commands of `node`. */
 const OF_NODES: Readonly<Record<string, Listed>> = {
   peers: [
     'show the Raft configuration, as the active node reports it',
@@ -210,11 +210,9 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   },
 };
 
-const UNLISTED = '';
-const COMMANDS = Object.entries({ ...GROUPS, [UNLISTED]: OF_NODES }).flatMap(([group, commands]) =>
+const COMMANDS = Object.entries(GROUPS).flatMap(([group, commands]) =>
   Object.entries(commands).map(([name, [summary, load]]) => ({ group, name, summary, load })),
 );
-const LISTED = COMMANDS.filter(({ group }) => group !== UNLISTED);
 
 /** The program with the one command that the arguments name. When they name none, it only lists the commands. */
 export async function programFor([first, second]: readonly string[], io: CommandIO = processIO): Promise<Command> {
@@ -234,7 +232,7 @@ export async function programFor([first, second]: readonly string[], io: Command
 }
 
 function listing(): Command {
-  return programOf(LISTED.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
+  return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
 }
 
 /** The listing, or the program with the one command of this name. */
@@ -244,7 +242,9 @@ function commandsFor(name: string): Promise<Command> {
 
 async function nodeCommand(io: CommandIO): Promise<Command> {
   const node = new Command('node');
-  for (const one of COMMANDS.filter(({ group }) => group === UNLISTED)) node.addCommand(await loaded(one, io));
+  for (const [name, [summary, load]] of Object.entries(OF_NODES)) {
+    node.addCommand(await loaded({ group: '', name, summary, load }, io));
+  }
   return node;
 }
 
@@ -253,9 +253,9 @@ function assertRunsOn(system: string, command: string): void {
   throw new QuorateError('QRT-PLATFORM', 'only `quorate review` runs on Windows', 'Use WSL 2.');
 }
 
-/** The program with all listed commands. */
+/** The program with all commands. */
 export async function wholeProgram(io: CommandIO = processIO): Promise<Command> {
-  return programOf(await Promise.all(LISTED.map((one) => loaded(one, io))));
+  return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, io))));
 }
 
 async function loaded({ group, summary, load }: (typeof COMMANDS)[number], io: CommandIO): Promise<Command> {

@@ -27,8 +27,7 @@ interface UploadOptions {
  * @param engine with a token that may restore
  * @param file path of the archive
  * @throws QuorateError `QRT-SNAPSHOT-OTHER-SEAL` when the engine cannot open the sealed sums, which it tries before it
- * touches its storage. `QRT-SNAPSHOT-SLOW` when the engine stops waiting for the rest. `QRT-NOT-REACHED` when the
- * engine hangs.
+ * touches its storage. `QRT-NOT-REACHED` when the engine hangs.
  */
 export async function uploadSnapshot(
   engine: NodeClient,
@@ -43,8 +42,7 @@ export async function uploadSnapshot(
     const aborted = AbortSignal.any([signal, hung.signal]);
     await engine.raft.snapshotRestore(archive, { force }, { deadlineMs: UPLOAD_MS, signal: aborted });
   } catch (cause) {
-    if (cause instanceof EngineError && cause.says('i/o timeout')) throw tooSlow(id, cause);
-    if (!(cause instanceof EngineError) || cause.status !== 400) throw cause;
+    if (!(cause instanceof EngineError) || cause.status !== 400 || cause.says('i/o timeout')) throw cause;
     throw new QuorateError(
       'QRT-SNAPSHOT-OTHER-SEAL',
       `the engine cannot decrypt snapshot ${id}: ${cause.message}`,
@@ -80,16 +78,6 @@ function watched(archive: Readable, taken: () => void): Readable {
     }
   };
   return Readable.from(pieces(), { objectMode: false });
-}
-
-/** An engine's listener waits 30 s for a whole request, unless its configuration allows more. */
-function tooSlow(id: string, cause: EngineError): QuorateError {
-  return new QuorateError(
-    'QRT-SNAPSHOT-SLOW',
-    `the upload of snapshot ${id} did not finish within the 30 s that machines of an earlier version allow; nothing was changed`,
-    'Deploy once to get machines that allow 30 minutes, then run the restore again. Or run it from a computer with a faster connection to them.',
-    { cause },
-  );
 }
 
 function blocks(id: string): QuorateError {

@@ -100,11 +100,14 @@ export type Followed = z.infer<typeof followed>;
 /** Where the engine keeps the TLS key of its cluster port. The path exists only on a node that is `apart`. */
 export const RAFT_KEYS_PATH = 'sys/raw/core/raft/tls';
 
-/** `GET /v1/status`: the node as its own agent sees it. Fields are null while the engine does not answer. */
+/**
+ * `GET /v1/status`: the node as its own agent sees it. Fields are null while the engine does not answer.
+ * A destroy or a restore has to read that of any release, so a field that an old one does not send cannot be required.
+ */
 export const agentStatus = z.object({
   identity: identityDocument,
   agent: z.object({ version: z.string(), pid: z.number(), memory_bytes: z.number(), time: z.string() }),
-  /** Left out by a lab's processes, and by agents of earlier versions. */
+  /** Left out by a lab's processes. */
   system: systemState.optional(),
   enrolled: z.boolean(),
   configuration: z.object({
@@ -112,12 +115,12 @@ export const agentStatus = z.object({
     digest: z.string().nullable(),
     /** Whether a changed setting takes effect only after a restart of the engine. */
     restart_needed: z.boolean(),
-    /** {@link PROTOCOL_VERSION} of the agent; agents of the first release do not send it. */
+    /** {@link PROTOCOL_VERSION} of the agent. */
     format: z.number().optional(),
   }),
-  /** Space on the disk with the engine's data; null from agents of earlier versions. */
-  disk: z.object({ free_bytes: z.number(), size_bytes: z.number() }).nullable().default(null),
-  /** Size of the file with the engine's data; agents of earlier versions, and those of empty nodes, do not send it. */
+  /** Space on the disk with the engine's data; null in a status that was put together without the agent. */
+  disk: z.object({ free_bytes: z.number(), size_bytes: z.number() }).nullable(),
+  /** Size of the file with the engine's data; left out on an empty node. */
   data_bytes: z.number().optional(),
   /** Serial of the certificate in use, and the earliest expiry in its chain (ISO 8601). */
   certificate: z
@@ -126,7 +129,7 @@ export const agentStatus = z.object({
       not_after: z.string(),
       limited_by: chainSummary.shape.limited_by,
       /** Why the node's last attempt to renew it failed; null when it succeeded or none was necessary. */
-      failure: z.string().nullable().default(null),
+      failure: z.string().nullable(),
     })
     .nullable(),
   /** The certificate of the stack's own names; null or left out when the node has none. Times in ISO 8601. */
@@ -134,7 +137,6 @@ export const agentStatus = z.object({
   /** Set if that is the server's own: its chain (PEM), and why what is in the server's files now is not served. */
   server_certificate: z.object({ chain: z.string(), failure: z.string().optional() }).optional(),
   audit_file_failures: auditFileFailures.optional(),
-  /** Agents of earlier versions do not send it. */
   peer_seal: peerSealStatus.optional(),
   listener: listenerMode,
   admitted: z.boolean(),
@@ -150,26 +152,26 @@ export const agentStatus = z.object({
   /** Whether the cluster's virtual IP address is on this machine; left out where there is none. */
   holds_virtual_ip: z.boolean().optional(),
   /** Null while the node does not lead, or no schedule is set. */
-  snapshots: snapshotState.nullable().default(null),
+  snapshots: snapshotState.nullable(),
   /** The newest snapshot on the disk of a node that does not lead; left out when it has none. */
   kept_snapshot: z.object({ cluster_id: z.string(), taken: z.string(), size: z.number() }).optional(),
   /** Retained snapshots that no other member has fetched for ten minutes; left out for none. */
   unreplicated_snapshots: z.object({ count: z.number(), reason: z.string().nullable() }).optional(),
   /** State of the shipping of the audit log; null when it is not shipped. */
-  audit: auditState.nullable().default(null),
-  /** Only from the leader; agents of earlier versions do not send it. */
+  audit: auditState.nullable(),
+  /** Only from the leader. */
   background: backgroundState.optional(),
-  /** What keeps the node from taking part; agents of earlier versions do not look. */
+  /** What keeps the node from taking part. */
   faults: z.array(nodeFault).default([]),
-  /** Only from members; agents of earlier versions do not send it. */
+  /** Only from members. */
   observations: observations.optional(),
   engine: z.object({
     release: engineRelease.nullable(),
     process: z.enum(['running', 'stopped', 'backing-off']),
     pid: z.number().nullable(),
     restarts: z.number(),
-    /** Whether the engine process that was asked to join has ended since; null from agents that do not report it. */
-    restarted: z.boolean().nullable().default(null),
+    /** Whether the engine process that was asked to join has ended since; null if the agent was not asked. */
+    restarted: z.boolean().nullable(),
     health_code: z.number().nullable(),
     initialized: z.boolean().nullable(),
     sealed: z.boolean().nullable(),

@@ -29,8 +29,7 @@ export const auditShipping = z.object({
   ca_file: z.string().startsWith('/').nullable(),
   /**
    * What a node does when it has no room left for lines that were not shipped: it deletes the oldest, or its engine
-   * refuses every request that is audited. Left out: `drop-oldest`, the only behavior that agents of the first release
-   * know.
+   * refuses every request that is audited. Left out: `drop-oldest`.
    */
   when_full: z.enum(['drop-oldest', 'refuse']).optional(),
 });
@@ -51,9 +50,7 @@ export const auditState = z.object({
    * unknown.
    */
   room_s: z.number().nullable().default(null),
-  /**
-   * What the node does when it has no room left; null from agents of the first release, which delete the oldest lines.
-   */
+  /** What the node does when it has no room left. */
   when_full: z.enum(['drop-oldest', 'refuse']).nullable().default(null),
   /** Whether the engine refuses requests at present, until lines are shipped. */
   refusing: z.boolean().default(false),

@@ -38,8 +38,6 @@ export const peerSealStatus = z.object({
   state: peerSealState.nullable(),
   /** Whether the keys of that state are in its memory. */
   has_keys: z.boolean(),
-  /** Left out by agents that refuse a new master key. */
-  takes_new_master: z.boolean().optional(),
   /** Why the last check could not unwrap the copy on its disk, null if it could. Left out without a TPM or an HSM. */
   wrapped: z.object({ by: z.enum(['tpm', 'hsm']), failure: z.string().nullable() }).optional(),
 });

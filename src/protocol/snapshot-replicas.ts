@@ -5,8 +5,8 @@ import { snapshotId, snapshotManifest } from './snapshots.js';
 /** `GET /v1/snapshots`: the snapshots on the node's disk, newest first. */
 export const snapshotList = z.object({
   snapshots: z.array(snapshotManifest),
-  /** Those that somebody reads, or that wait for their copy. Agents that do not replicate leave it out. */
-  in_use: z.array(snapshotId).optional(),
+  /** Those that somebody reads, or that wait for their copy. */
+  in_use: z.array(snapshotId).default([]),
   /** Those whose manifest is damaged. */
   damaged: z.array(snapshotId).optional(),
 });

@@ -117,7 +117,7 @@ export const snapshotState = z.object({
   /** Number of snapshots without a copy in object storage (null without storage), and why the last copy failed. */
   uncopied: z.number().nullable(),
   copy_failure: attempt.nullable(),
-  /** Key-value engines that the newest one shows to be readable by the leader alone; agents of earlier versions do not look. */
+  /** Key-value engines that the newest one shows to be readable by the leader alone. */
   unsaved: z.number().optional(),
   /** Ids of the snapshots that are dated in the future, which the schedule ignores; left out for none. */
   future: z.array(z.string()).optional(),

@@ -13,7 +13,6 @@ export * from './engine-support.js';
 export * from './host.js';
 export * from './image.js';
 export * from './membership-plan.js';
-export * from './older-agents.js';
 export * from './plugin.js';
 export * from './release-data.js';
 export { terraformToolOf } from './resources/provider.js';

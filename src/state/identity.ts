@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import { environmentName, QuorateError } from '../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson, isDenied, StoreConflict } from './environment-store.js';
+import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
 
 interface Owner {
   readonly name: string;
@@ -19,19 +19,14 @@ const document = z.object({ schema: z.literal(1), id: z.uuid(), environment: env
  */
 export type Identity = z.infer<typeof document>;
 
-/**
- * The identity in a store. Undefined before the first deploy, in stores of earlier releases, and when an IAM policy that
- * an earlier release printed denies reading it.
- */
+/** The identity in a store. Undefined before the first deploy, and in a store from before 0.2.0. */
 export async function readIdentity(store: EnvironmentStore): Promise<Identity | undefined> {
-  const value = await store.get(KEY).catch((error: unknown) => {
-    if (!isDenied(error)) throw error;
-  });
+  const value = await store.get(KEY);
   return value ? decodeJson(document, value.body, KEY) : undefined;
 }
 
 /**
- * Gives the environment an identity unless it has one, and returns it. Undefined when the store denies access to it.
+ * Gives the environment an identity unless it has one, and returns it.
  *
  * @param id the ID that Terraform's state already has, when the store was copied before it got one
  */
@@ -41,7 +36,7 @@ export async function ensureIdentity({ name, store }: Owner, id: string = random
   try {
     await store.put(KEY, encodeJson({ schema: 1, id, environment: name } satisfies Identity), { absent: true });
   } catch (error) {
-    if (!(error instanceof StoreConflict || isDenied(error))) throw error;
+    if (!(error instanceof StoreConflict)) throw error;
   }
   return await readIdentity(store);
 }

@@ -1,26 +1,25 @@
 // The work lock keeps a deploy and the service apart. Terraform's lock is free between plan and apply, and the
 // environment's lock is taken only for a convergence. The work lock lasts from a deploy's first moment to its last.
-import { type EnvironmentStore, isDenied } from './environment-store.js';
+import type { EnvironmentStore } from './environment-store.js';
 import type { LeaseStore, LockHolder } from './lease.js';
 import { currentHolder, type LockOptions, OperationLock } from './operation-lock.js';
 
 const KEY = 'cluster/work';
 
 /**
- * Takes the work lock. Its release leaves nothing in the store. A policy that an earlier release has printed denies its
- * key: then the other locks have to do.
+ * Takes the work lock. Its release leaves nothing in the store.
  *
  * @returns the function that releases it
  * @throws QuorateError `QRT-LOCKED`
  */
 export async function acquireWorkLock(store: EnvironmentStore, options: LockOptions): Promise<() => Promise<void>> {
-  const lock = await OperationLock.acquire(leaseIn(store), options).catch(ignoreDenial);
-  return async () => await lock?.release({ keepsToken: false });
+  const lock = await OperationLock.acquire(leaseIn(store), options);
+  return async () => await lock.release({ keepsToken: false });
 }
 
 /** Who holds the work lock now. */
 export function workLockHolder(store: EnvironmentStore): Promise<LockHolder | undefined> {
-  return currentHolder(leaseIn(store)).catch(ignoreDenial);
+  return currentHolder(leaseIn(store));
 }
 
 function leaseIn(store: EnvironmentStore): LeaseStore {
@@ -30,8 +29,4 @@ function leaseIn(store: EnvironmentStore): LeaseStore {
     put: (_, body, condition) => store.put(KEY, body, condition),
     delete: () => store.delete(KEY),
   };
-}
-
-function ignoreDenial(error: unknown): undefined {
-  if (!isDenied(error)) throw error;
 }

@@ -34,8 +34,7 @@ describe.runIf(SUCCEEDED)('the end-to-end tier', () => {
     const lines = readFileSync(SUCCEEDED ?? '', 'utf8').trim();
     const ran = lines.split('\n').flatMap((line) => {
       const [first, second, ...rest] = JSON.parse(line) as string[];
-      // The commands of `node` also run under their released names.
-      const name = [`${first} ${second}`, `node ${first}`].find((one) => names.includes(one)) ?? first;
+      const name = names.includes(`${first} ${second}`) ? `${first} ${second}` : first;
       return [name, ...[second, ...rest].map((option) => `${name} ${option}`)];
     });
     expect([...names, ...VARIANTS].filter((name) => !ran.includes(name))).toEqual(NEEDS_A_VIRTUAL_MACHINE);

@@ -46,7 +46,7 @@ beforeAll(async () => {
   await (await access.admin(balancer)).kv2(MOUNT).put('canary', { value: CANARY });
   await quorate('status', lab.environment);
   await quorate('plan', lab.environment);
-  await quorate('peers', lab.environment);
+  await quorate('node', 'peers', lab.environment);
   await quorate('env', lab.environment);
   await quorate('doctor');
   logs = await quorate('logs', lab.environment, '--lines', '5000');

@@ -43,7 +43,6 @@ export class HeldKeys {
     return {
       state: this.#state,
       has_keys: this.#held !== null,
-      takes_new_master: true,
       ...(this.wrapped && { wrapped: this.wrapped }),
     };
   }

@@ -45,11 +45,7 @@ export class SshPool {
     };
   }
 
-  /**
-   * A connection to the engine of this machine, relayed by the agent behind the socket.
-   *
-   * @throws QuorateError `QRT-NO-RELAY` when the agent is from an earlier version
-   */
+  /** A connection to the engine of this machine, relayed by the agent behind the socket. */
   async engine(target: SshTarget, socketPath: string, to?: string): Promise<Duplex> {
     const stream = await this.#forward(target, this.#shared(target), socketPath, AbortSignal.timeout(RELAY_MS));
     return await throughAgent(stream, target.host, to);

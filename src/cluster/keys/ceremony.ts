@@ -101,7 +101,7 @@ interface CeremonyEngine {
 
 /**
  * Connects to the engine through the node's agent where the engine's port refuses ceremonies of strangers. Elsewhere
- * anybody who reaches the port can take part: on Vault before 2.0, and on machines of an earlier Quorate version.
+ * anybody who reaches the port can take part: on Vault before 2.0.
  */
 export async function ceremonyEngine(
   context: Pick<StepContext, 'access'> & { readonly spec: Pick<ClusterSpec, 'engine'> },
@@ -117,12 +117,9 @@ export async function ceremonyEngine(
       : '';
     return { engine: EngineClient.over(wireOf(agent), `the agent of ${node}`), caution };
   }
-  const why = agent
-    ? 'its machine is of an earlier version: the next deploy replaces it'
-    : `${name} ${version} cannot close it`;
   return {
     engine: await access.logins.connect('operator', await addressOf(context, node)),
-    caution: disturbed(node, why),
+    caution: disturbed(node, `${name} ${version} cannot close it`),
   };
 }
 

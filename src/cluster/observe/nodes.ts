@@ -1,6 +1,5 @@
 import {
   type AgentStatus,
-  asKeptBy,
   digestOf,
   type InitState,
   type RuntimeConfiguration,
@@ -99,7 +98,7 @@ function configurationState(
 ): ConfigurationState {
   if (configuration.digest === null) return 'none';
   if (!desired) return 'current';
-  if (configuration.digest !== digestOf(asKeptBy(configuration.format, wanted))) return 'outdated';
+  if (configuration.digest !== digestOf(wanted)) return 'outdated';
   return configuration.restart_needed ? 'restart' : 'current';
 }
 

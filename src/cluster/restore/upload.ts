@@ -21,13 +21,13 @@ export async function sendAhead(
   return await throughStorage(context, manifest.cluster_id, async (copies) => {
     const agent = await access.platform.agent(node);
     const fetched = () => agent.fetchSnapshot(manifest, signal);
-    const isThere = await fetched().catch(async (error: unknown) => {
+    await fetched().catch(async (error: unknown) => {
       if (!hasCode(error, 'QRT-SNAPSHOT-STORAGE')) throw error;
       // Most snapshots have a copy; this one has none, or none any more.
       await copies.put(manifest, access.snapshots.archiveOf(manifest.id));
-      return await fetched();
+      await fetched();
     });
-    return isThere ? agent : null;
+    return agent;
   });
 }
 

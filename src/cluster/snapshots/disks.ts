@@ -17,8 +17,6 @@ export interface SnapshotDisk {
   readonly damaged: readonly string[];
   /** Ids of those that must not be deleted now. */
   readonly inUse: readonly string[];
-  /** False for the agent of an earlier release, whose snapshots can only be read. */
-  readonly replicates: boolean;
 }
 
 /**
@@ -35,7 +33,7 @@ export async function snapshotDisks(
     const agent = await platform.agent(machine.id);
     const { snapshots, in_use, damaged = [] } = await agent.snapshotList();
     const byId = new Map(snapshots.map((manifest) => [manifest.id, manifest]));
-    return { machine, agent, snapshots: byId, damaged, inUse: in_use ?? [], replicates: in_use !== undefined };
+    return { machine, agent, snapshots: byId, damaged, inUse: in_use };
   };
   const machines = (await platform.machines()).filter((machine) => machine.ownDisk === true && isAsked(machine));
   const answers = await Promise.all(machines.map((machine) => ask(machine).catch(() => machine.id)));
@@ -74,8 +72,8 @@ export class Transfers {
         if (!this.signal?.aborted) await this.#copyTo(manifest, target).catch((error: unknown) => errors.push(error));
       }
     };
-    const left = targets.filter(({ replicates, snapshots }) => replicates && !snapshots.has(manifest.id));
-    const hasSource = () => holdersAmong(this.disks, manifest.id).some(({ replicates }) => replicates);
+    const left = targets.filter(({ snapshots }) => !snapshots.has(manifest.id));
+    const hasSource = () => holdersAmong(this.disks, manifest.id).length > 0;
     while (left.length > 0 && !hasSource()) await copyTo(left.splice(0, 1));
     // Nodes on one server must not count on the same free space.
     const hosts = new Set(left.map(({ machine }) => machine.host));
@@ -88,7 +86,7 @@ export class Transfers {
     const { id } = manifest;
     const isNear = ({ machine }: SnapshotDisk) => Number(machine.slot === target.machine.slot);
     const sources = holdersAmong(this.disks, id).toSorted((a, b) => isNear(b) - isNear(a));
-    const direct = sources.filter((source) => source.replicates && !this.#blocked.has(pairOf(source, target)));
+    const direct = sources.filter((source) => !this.#blocked.has(pairOf(source, target)));
     const upload = (archive: AsyncIterable<Buffer>) => target.agent.uploadSnapshot(manifest, archive, this.signal);
     const local = () => createReadStream(this.workstation.archiveOf(id), { highWaterMark: READ_BYTES });
     const routes = [

@@ -26,7 +26,7 @@ export interface StrandedSnapshot {
 }
 
 /**
- * Copies the retained snapshots of all other machines to the members (law 18). Where no member can store replicas, as
+ * Copies the retained snapshots of all other machines to the members (law 18). Where no member stays, as
  * in a destroy, they go to the environment's directory.
  *
  * @returns those that would still be lost with their machines
@@ -39,7 +39,7 @@ export async function handOverSnapshots(handOver: HandOver): Promise<readonly St
   const transfers = new Transfers(disks, access.snapshots, signal);
   const errors = new Map<string, readonly unknown[]>();
   const save = async (manifest: SnapshotManifest): Promise<void> => {
-    if (!staying.some(({ replicates }) => replicates)) return await download(manifest);
+    if (staying.length === 0) return await download(manifest);
     progress?.(`copy snapshot ${manifest.id} to ${list(staying.map(({ machine }) => machine.id))}`);
     errors.set(manifest.id, await transfers.copy(manifest, staying));
   };
@@ -83,7 +83,7 @@ function isFull(error: unknown): boolean {
  */
 export async function deleteFrom(disks: readonly SnapshotDisk[], isChosen: (id: string) => boolean): Promise<boolean> {
   let hasDeleted = false;
-  for (const { agent, snapshots } of disks.filter(({ replicates }) => replicates)) {
+  for (const { agent, snapshots } of disks) {
     for (const id of [...snapshots.keys()].filter(isChosen)) {
       await agent.deleteSnapshot(id);
       hasDeleted = snapshots.delete(id);

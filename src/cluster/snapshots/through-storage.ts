@@ -10,9 +10,8 @@ const VERDICTS = new Set(['QRT-SNAPSHOT-BROKEN', 'QRT-SNAPSHOT-BACKWARDS']);
  * EC2 Instance Connect endpoint: Amazon slows large transfers through it down.
  *
  * @param clusterId of the snapshot
- * @param move returns null when an agent of an earlier version cannot do its part
  * @returns null when the snapshot has to take the same way as every other request: machines are reached directly, the
- * stack has no storage, the agent is from an earlier version, or the storage fails, which `progress` tells
+ * stack has no storage, or the storage fails, which `progress` tells
  */
 export async function throughStorage<T>(
   { access: { platform }, signal, progress }: Pick<StepContext, 'access' | 'signal' | 'progress'>,

@@ -1,11 +1,5 @@
 import { chainOf, namesCertificate, sealCredentials, staticSealKeys, storageCredentials } from '../../custody/index.js';
-import {
-  asKeptBy,
-  credentialsIdOf,
-  type EngineRelease,
-  type RuntimeConfiguration,
-  unserved,
-} from '../../schema/index.js';
+import { credentialsIdOf, type EngineRelease, type RuntimeConfiguration, unserved } from '../../schema/index.js';
 import { NO_OP_STATE } from '../model/index.js';
 import type { Observation } from '../observe/observe.js';
 import { OpStateStore } from '../op-state-store.js';
@@ -34,7 +28,7 @@ export async function configure({ access, spec }: Configuring, id: string): Prom
   const credentials = credentialsId && (await sealCredentials(access.working, credentialsId));
   const named = wanted.named && (await namesCertificate(access.working));
   await agent.configure({
-    ...(await withStorage(access, wanted, configuration.format)),
+    ...(await withStorage(access, wanted)),
     ...(named && { names_certificate: `${named.key}${named.certificate}${unserved(named.anchor)}` }),
     ...(token && { seal_token: token }),
     ...(keys && { seal_keys: [...keys] }),
@@ -51,16 +45,15 @@ export async function renewSealToken({ access, spec }: Pick<StepContext, 'access
   const token = await access.platform.sealToken(id).catch(() => undefined);
   if (token === undefined) return;
   const agent = await access.platform.agent(id);
-  const { configuration, engine } = await agent.status();
+  const { engine } = await agent.status();
   const wanted = await configurationOf({ access, spec }, id, engine.release);
-  await agent.configure({ ...(await withStorage(access, wanted, configuration.format)), seal_token: token });
+  await agent.configure({ ...(await withStorage(access, wanted)), seal_token: token });
 }
 
-/** The configuration with the storage of snapshots and its credentials, if an agent of this format can use that. */
-async function withStorage(access: Configuring['access'], wanted: RuntimeConfiguration, format: number | undefined) {
-  const { snapshots } = asKeptBy(format, wanted);
-  const credentials = await storageCredentials(access.working, snapshots?.storage);
-  return { configuration: { ...wanted, snapshots }, ...(credentials && { storage_credentials: credentials }) };
+/** The configuration with the credentials for the storage of snapshots. */
+async function withStorage(access: Configuring['access'], configuration: RuntimeConfiguration) {
+  const credentials = await storageCredentials(access.working, configuration.snapshots?.storage);
+  return { configuration, ...(credentials && { storage_credentials: credentials }) };
 }
 
 /** @param release what the node runs. During an upgrade the stack names another one, which an old node must not get. */

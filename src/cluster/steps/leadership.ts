@@ -149,7 +149,7 @@ export async function restartIfHung(context: StepContext, id: string): Promise<v
   const { access, spec, signal, progress } = context;
   const agent = await access.platform.agent(id);
   const engine = await access.logins.connect('operator', await addressOf(context, id));
-  const cursor = (await agent.logs({ lines: 1 }, signal))?.engine?.cursor;
+  const cursor = (await agent.logs({ lines: 1 }, signal)).engine?.cursor;
   const deadlineMs = LAST_ANSWER_MS * slownessOf(spec.settings);
   // Not `sys/health`, which OpenBao answers even while it is blocked.
   const answers = await engine.leader({ deadlineMs, signal }).then(

@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { type AgentChannel, unixChannel } from '../../channel/index.js';
 import type { MachineRecord } from '../machine-record.js';
 
-/** Agents of older images ignore the query. */
 const PATH = '/v1/status?engine=unasked';
 
 const status = z.object({ identity: z.object({ machine_id: z.string() }) });

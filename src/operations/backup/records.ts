@@ -46,9 +46,8 @@ async function write(store: EnvironmentStore, key: string, when = new Date().toI
 /** The records that apply to the shares in use. */
 export async function readRecords(environment: Environment, spec: ClusterSpec, current: CurrentShares) {
   const { store } = environment;
-  // An IAM policy from an earlier release allows the listing, but not reading these keys.
   const keys = await store.list(PREFIX);
-  const read = async (key: string) => (keys.includes(key) && (await readDocument(store, key, record))) || null;
+  const read = async (key: string) => (await readDocument(store, key, record)) ?? null;
   const [pulled, verified, verifiedOnCluster, edition] = await Promise.all([
     read(pullKey(current.entry.cluster_id)),
     read(checkKey('snapshot', current)),

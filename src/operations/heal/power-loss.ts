@@ -47,7 +47,7 @@ export async function unsealObstacle(environment: Environment, { nodes }: Observ
   }
   for (const { id } of nodes.filter(({ report }) => report)) {
     const logs = await (await environment.agent(id)).logs({ lines: MOST_LOG_LINES });
-    if (wasSealedWhileRunning(logs?.engine?.lines ?? [])) return `a person had sealed ${id}, according to its log`;
+    if (wasSealedWhileRunning(logs.engine?.lines ?? [])) return `a person had sealed ${id}, according to its log`;
   }
   return null;
 }

@@ -214,13 +214,9 @@ async function assertReady(context: JobContext, seal: string): Promise<void> {
 
 /** Checks first what would stop these steps halfway. */
 async function masterKeySteps(context: JobContext): Promise<readonly JobStep[]> {
-  const { store, working, platform } = context.access;
-  const { fingerprint, members } = await readPeerSeal(store);
+  const { store, working } = context.access;
+  const { fingerprint } = await readPeerSeal(store);
   await masterKey(working, fingerprint);
-  for (const { id } of members) {
-    const { peer_seal } = await (await platform.agent(id)).status({ engine: false });
-    if (!peer_seal?.takes_new_master) throw refused(context, `${id} runs the agent of an earlier release`);
-  }
   const holders = new Set((await shareHolders(context.spec, working)).map(({ name }) => name));
   return [
     {

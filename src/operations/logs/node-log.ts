@@ -45,18 +45,16 @@ export class NodeLog {
   async read(): Promise<Reading> {
     if (this.options.platform) return await this.#fromPlatform(null);
     try {
-      const earlier = 'its agent is from an earlier release, which cannot send logs';
-      return (await this.#fromAgent()) ?? (await this.#fromPlatform(earlier));
+      return await this.#fromAgent();
     } catch (error) {
       return await this.#fromPlatform(`its agent sent no logs (${reasonOf(error)})`);
     }
   }
 
-  async #fromAgent(): Promise<Reading | null> {
+  async #fromAgent(): Promise<Reading> {
     const { agent, engine } = this.#cursors;
     const client = new AgentClient(await this.client.channel(this.id));
     const reply = await client.logs({ lines: this.#window, agent, engine }, this.options.signal);
-    if (reply === null) return null;
     const logs = (['agent', 'engine'] as const).flatMap((source) => {
       const page = reply[source];
       if (page === null) return [];

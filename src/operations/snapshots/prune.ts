@@ -17,7 +17,7 @@ export function pruneSnapshotsJob(
     const declared = spec.snapshots?.keep ?? DEFAULT_RETENTION;
     const retention = { ...declared, ...asked };
     const now = Date.now();
-    const disks = (await snapshotDisks(platform)).disks.filter(({ replicates }) => replicates);
+    const { disks } = await snapshotDisks(platform);
     const lists = disks.map((disk) => [...disk.snapshots.values()]);
     const onNodes = vetted({ lists, every: spec.snapshots?.every, now });
     const all = new Map([...onNodes, ...(await snapshots.list())].map((one) => [one.id, one]));

@@ -32,16 +32,13 @@ export function baseOf(
   return baseImageId ? { id: baseImageId } : debianAmi(architecture, system);
 }
 
-/** Released images have these packages for Debian 13, but not in their digest. Adding them would replace every machine. */
-const RELEASED_CARRIED_13 = 'sha256:b44e58b453ca95865f1d7dfadbbd94ecb7e9577a6d2b2b7a9ceefe7521502ebb';
-
 /** Digest of what images on EC2 are made from; part of each image's own digest. */
 export function amiRecipe(baseImageId: string | null | undefined, architecture: Architecture): string {
   return digestOf({
     base: baseOf(baseImageId, architecture),
     packages: BASE_PACKAGES,
     carried: CARRIED[architecture],
-    ...(digestOf(CARRIED_13) !== RELEASED_CARRIED_13 && { carried13: CARRIED_13[architecture] }),
+    carried13: CARRIED_13[architecture],
     setUp: AMAZON_SET_UP,
   });
 }

@@ -197,7 +197,7 @@ function whyUnseen(observed: PlanObservation | undefined): string {
   return 'Its state is kept as it was. `quorate status` shows more.';
 }
 
-/** Warns that plans lack their login: earlier releases left none, and it expires after months without a deploy. */
+/** Warns that plans lack their login: it expires after months without a deploy. */
 function noPlanningLogin(environment: string): [summary: string, detail: string] {
   return [
     `this plan of ${environment} was made with the deployer's own login`,
@@ -219,7 +219,7 @@ async function planDeploy(ctx: Context, returnTo: Awaited<ReturnType<typeof retu
     await warnOfDestroyedUrls(ctx);
   }
   warnOfOtherHolders(ctx, holders);
-  await warnOfMovedReads(ctx);
+  warnOfMovedReads(ctx);
   await checkFirstDeploy(ctx);
 }
 

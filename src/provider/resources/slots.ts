@@ -98,10 +98,8 @@ function assignInSite(
   const sharesAddress = (host: ListedHost, { node_addresses }: SlotHolder) =>
     node_addresses.some((address) => host.node_addresses.includes(address));
   /** The slots that a host may take, strongest claim first. */
-  const claims: ((host: ListedHost, index: number) => readonly string[])[] = [
+  const claims: ((host: ListedHost) => readonly string[])[] = [
     (host) => heldBy(host, recorded),
-    // Earlier releases assigned by position. If one was interrupted after a swap, a host has machines in two slots.
-    (host, index) => heldBy(host, running).filter((slot) => slot === slots[index]),
     (host) => heldBy(host, running),
     // The same server under another name, or a successor that took over its node addresses.
     (host) => known.filter((holder) => sharesAddress(host, holder)).map(({ slot }) => slot),
@@ -110,8 +108,8 @@ function assignInSite(
   ];
   const assigned = new Map<string, string>();
   for (const claim of claims) {
-    for (const [index, host] of hosts.entries()) {
-      const slot = claim(host, index).find((one) => ![...assigned.values()].includes(one));
+    for (const host of hosts) {
+      const slot = claim(host).find((one) => ![...assigned.values()].includes(one));
       if (slot !== undefined && !assigned.has(host.address)) assigned.set(host.address, slot);
     }
   }

@@ -1,7 +1,7 @@
 import { listed } from '../mask/safe-text.js';
 import type { Approval, Finding, Review } from '../model.js';
 import { withSubject } from '../verdict/headline.js';
-import { canonicalChanges, FINGERPRINT, fingerprintOf, type PlanEffects } from './canonical.js';
+import { canonicalChanges, fingerprintOf, type PlanEffects } from './canonical.js';
 import { excessOver, nameOf } from './offline.js';
 
 /**
@@ -57,10 +57,7 @@ function offlineDifference(approved: Review, planned: Review, configuration: str
 /** Why an approval cannot be compared with this plan at all; null when it can. */
 function whyAgain(approved: Review, planned: Review): string | null {
   const [before, now] = [approved.approval, planned.approval];
-  if (before === null || !approved.fingerprint.startsWith(FINGERPRINT)) {
-    return 'the approval was given to a review of an earlier version of quorate, which did not cover masked values and large numbers';
-  }
-  if (now === null) return 'this review holds nothing that an approval could be compared with';
+  if (before === null || now === null) return 'a review holds nothing that an approval could be compared with';
   if (before.rules !== now.rules) {
     return `the approval was given under version ${before.rules} of the rules, and this is version ${now.rules}`;
   }

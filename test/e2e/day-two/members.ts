@@ -25,13 +25,13 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
   describe('commands that change members', () => {
     test('step-down moves leadership, but not with --plan', async () => {
       const { leader } = await lab.status();
-      const plan = await quorate('step-down', lab.environment, '--plan');
+      const plan = await quorate('node', 'step-down', lab.environment, '--plan');
       expect(plan.stdout).toContain(`step down ${leader}`);
       expect((await lab.status()).leader).toBe(leader);
       const counting = await CountingClient.start(access, balancer());
       const moved = await whileCounting(counting, async () => {
         await until('the client has counted past 10', async () => counting.count > 10 || { not: counting.count });
-        return await quorate('step-down', lab.environment, '--json');
+        return await quorate('node', 'step-down', lab.environment, '--json');
       });
       expect(json(moved)).toMatchObject({ from: leader, to: expect.not.stringMatching(leader ?? '') });
       expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, problems: [] });
@@ -46,7 +46,10 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
         await team.put('app/db', { password: 'first' });
         await team.put('app/db', { password: 'second' });
         const { leader } = await lab.status();
-        for (const command of [['step-down'], ['drill', 'restore']]) {
+        for (const command of [
+          ['node', 'step-down'],
+          ['drill', 'restore'],
+        ]) {
           const refused = await quorate(...command, lab.environment);
           expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-SECRETS-UNSAVED') });
           expect(refused.text).toContain(`quorate secret rescue ${lab.environment} team/`);
@@ -54,7 +57,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
         expect((await lab.status()).leader).toBe(leader);
         const rescued = await quorate('secret', 'rescue', lab.environment, 'team/', '--json');
         expect(json(rescued)).toEqual({ engine: 'team/', secrets: 1 });
-        expect((await quorate('step-down', lab.environment)).exitCode).toBe(0);
+        expect((await quorate('node', 'step-down', lab.environment)).exitCode).toBe(0);
         const led = (await atLeader()).kv2('team');
         expect(await led.get('app/db')).toEqual({ data: { password: 'second' }, version: 2 });
         expect((await led.get('app/db', { version: 1 }))?.data).toEqual({ password: 'first' });
@@ -62,9 +65,9 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
 
     test('remove and rejoin refuse a live voter if that puts the quorum at risk', async () => {
       const [, follower] = leaderAndFollower(await lab.status());
-      const removed = await quorate('remove', lab.environment, follower);
+      const removed = await quorate('node', 'remove', lab.environment, follower);
       expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-TOLERANCE-AT-RISK') });
-      const rejoined = await quorate('rejoin', lab.environment, follower);
+      const rejoined = await quorate('node', 'rejoin', lab.environment, follower);
       expect(rejoined).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-QUORUM-AT-RISK') });
       expect((await lab.status()).voters).toBe(3);
     });
@@ -79,27 +82,27 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
         const { problems } = await lab.status();
         return problems.some(({ code }) => code === reported) || { not: problems };
       });
-      const refused = await quorate('join', lab.environment, follower);
+      const refused = await quorate('node', 'join', lab.environment, follower);
       expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-OLD-DATA') });
       expect(refused.text).toContain(`quorate node rejoin ${lab.environment} ${follower}`);
-      const rejoined = await quorate('rejoin', lab.environment, follower);
+      const rejoined = await quorate('node', 'rejoin', lab.environment, follower);
       expect(rejoined.exitCode, rejoined.text).toBe(0);
       expect(await lab.status()).toMatchObject({ healthy: true, voters: 3, cluster_id: before.cluster_id });
-      expect((await quorate('rejoin', lab.environment, 'nobody')).text).toContain('QRT-NOT-DESIRED');
+      expect((await quorate('node', 'rejoin', lab.environment, 'nobody')).text).toContain('QRT-NOT-DESIRED');
     });
 
     test('a removed node without data is brought back by join', async () => {
       const [, follower] = leaderAndFollower(await lab.status());
       await (await admin()).raft.removePeer(follower);
       await (await access.environment.agent(follower)).wipe();
-      await succeeds('join', follower);
+      await succeeds('node join', follower);
       expect(await lab.status()).toMatchObject({ healthy: true, voters: 3 });
     });
 
     test('a command is refused while another operation holds the lock', async () => {
       const lock = await OperationLock.acquire(access.environment.store, { operation: 'a test' });
       try {
-        const refused = await quorate('step-down', lab.environment);
+        const refused = await quorate('node', 'step-down', lab.environment);
         expect(refused).toMatchObject({ exitCode: 1, text: expect.stringContaining('QRT-LOCKED') });
       } finally {
         await lock.release();
@@ -111,7 +114,7 @@ export function members({ lab, access, balancer, admin, succeeds }: SharedLab): 
     test('is removed by a command, and the next deploy replaces it', async () => {
       const [, follower] = leaderAndFollower(await lab.status());
       await loseMachine(access, follower);
-      const removed = await quorate('remove', lab.environment, follower, '--json');
+      const removed = await quorate('node', 'remove', lab.environment, follower, '--json');
       expect(json(removed)).toMatchObject({ removed: follower, quorum: 2, tolerance: 0 });
       const servers = await (await admin()).raft.configuration();
       expect(servers.map(({ node_id }) => node_id)).not.toContain(follower);

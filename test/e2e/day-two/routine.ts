@@ -14,7 +14,7 @@ export function routine({ lab, access, balancer, admin, put, get, succeeds, json
 
   describe('commands that only look', () => {
     test('peers, plan and watch describe the cluster', async () => {
-      const peers = await succeeds('peers');
+      const peers = await succeeds('node peers');
       for (const id of await ids()) expect(peers).toContain(id);
       expect(await json('plan')).toMatchObject({ steps: [] });
       const watched = await lab.quorate(['watch', lab.environment]);

@@ -32,7 +32,7 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
     test('are taken by the leader, also after leadership moved, and only the newest of an hour is kept', async () => {
       const before = (await lab.status()).leader ?? '';
       await takenBy(before);
-      await quorate('step-down', lab.environment);
+      await quorate('node', 'step-down', lab.environment);
       const after = (await lab.status()).leader ?? '';
       expect(after).not.toBe(before);
       await takenBy(after);

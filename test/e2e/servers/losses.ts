@@ -25,7 +25,7 @@ export function lostServer(scenario: Scenario): void {
       const left = await snapshotsOf(team, team.colleague, 1);
       expect(left).toEqual(expect.arrayContaining(retained(snapshots, left)));
 
-      expect((await team.quorate('remove', lost, '--lost')).exitCode).toBe(0);
+      expect((await team.quorate('node remove', lost, '--lost')).exitCode).toBe(0);
       rmSync(join(team.lab.dir, '.quorate', 'images'), { recursive: true, force: true });
       await team.replace(formerLeader, spare);
       const text = await team.deploy();

@@ -90,7 +90,7 @@ export function upgrade(scenario: Scenario): void {
       await expect
         .poll(async () => (await journalOf(team)).at(-1), { timeout: timeout / 2, interval: 3_000 })
         .toMatchObject({ kind: 'deploy', result: 'running' });
-      const refused = [await team.quorate('step-down'), await team.quorate('deploy', '--auto-approve')];
+      const refused = [await team.quorate('node step-down'), await team.quorate('deploy', '--auto-approve')];
       for (const { exitCode, text } of refused) {
         expect(text).toMatch(/QRT-LOCKED: ssh:\/\/jump\S+ is locked by operator@/);
         expect(exitCode).toBe(1);

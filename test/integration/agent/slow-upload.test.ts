@@ -52,7 +52,9 @@ test.runIf(HAS_VAULT)(
       await cluster.root.write('cubbyhole/canary', { value: 'before' });
       const archive = await buffer(await cluster.root.raft.snapshot());
       await cluster.root.write('cubbyhole/canary', { value: 'after' });
-      await expect(uploadOver(4, archive, cluster)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-SLOW' });
+      await expect(uploadOver(4, archive, cluster)).rejects.toMatchObject({
+        message: expect.stringContaining('i/o timeout'),
+      });
       expect(await value(cluster)).toBe('after');
     } finally {
       await cluster.stop();

@@ -31,7 +31,7 @@ export function restore({ lab, access, admin, put, get }: SharedLab): void {
       await put('later', 'written after the snapshot');
       await (await admin()).remove(`${MOUNT}/metadata/kept`);
       // Restore under another leader than at the time of the snapshot: standbys must not look for the old one.
-      await quorate('step-down', lab.environment);
+      await quorate('node', 'step-down', lab.environment);
       const plan = await quorate('restore', lab.environment, '--snapshot', first.id, '--plan');
       expect(plan.text).toMatch(/\d+ log entries of the last \d+ s are not in the snapshot/);
       expect(await get('changed')).toBe('after');

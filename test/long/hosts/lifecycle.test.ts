@@ -60,7 +60,9 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
     const hasHostFaults = kind === 'nspawn' || SOAK;
 
     const quorate = (command: string, ...more: string[]) =>
-      lab.quorate([command, lab.environment, ...more], { onLine: (line) => process.stdout.write(`${line}\n`) });
+      lab.quorate([...command.split(' '), lab.environment, ...more], {
+        onLine: (line) => process.stdout.write(`${line}\n`),
+      });
 
     function declare(servers: readonly Server[], version: string): void {
       const hosts = servers.map(({ name: _, ...host }) => host);
@@ -166,7 +168,7 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
           const silent = await lab.status();
           expect(nodeOn(silent, two)).toMatchObject({ state: 'unknown', voter: true });
           expect(silent.problems.find(({ code }) => code === 'QRT-HOST-UNREACHABLE')?.fix).toContain(`${lost} --lost`);
-          expect((await quorate('remove', lost, '--lost')).exitCode).toBe(0);
+          expect((await quorate('node remove', lost, '--lost')).exitCode).toBe(0);
           expect(await deploy([one, spare, three], ENGINE.older)).toContain(`its data is still on ${two.address}`);
         });
       });

@@ -125,21 +125,11 @@ sed -i '1i # Ansible managed' /etc/vault.d/vault.hcl`);
     await site.expectTakenOver();
   });
 
-  test('has a doctor that finds the mask and the open port of an earlier release', async () => {
-    const [one] = site.servers;
-    await site.rig.run(one.name, 'systemctl stop vault; rm -r /etc/systemd/system.control; systemctl mask vault');
+  test('has a doctor that finds a port that is open to more clients than before', async () => {
     site.edit(/clients: \[[^\]]*\],/, "clients: ['0.0.0.0/0'],");
-    const found = await findings(/^(clients|old installation)/);
+    const found = await findings(/^clients/);
     expect(found.filter(({ result }) => result === 'fail').map(({ check }) => check)).toEqual(
       site.servers.slice(0, 2).map(({ address }) => `clients ${address}`),
     );
-    expect(found.map(({ message }) => message)).toContainEqual(
-      expect.stringMatching(/backup.service .* which is masked/),
-    );
-
-    await site.succeeds('adopt prod --in-place', { input: '', variables: {} });
-
-    await site.rig.run(one.name, 'systemctl start sidecar bound');
-    await expectDependentsWork(site, one);
   });
 });

@@ -29,7 +29,7 @@ const SIMPLE = [
   ['snapshot take', ENGINES],
   ['snapshot prune', oneEngine('vault')],
   ['configure', oneEngine('vault')],
-  ['step-down', ENGINES],
+  ['node step-down', ENGINES],
   ['drill restore', ENGINES],
 ] as const;
 
@@ -74,14 +74,14 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
   if (nodes === 3)
     test.each(commands)('%s is completed', async (command) => {
       const run = () => killed(...command.split(' '), lab.environment, '--json');
-      await (command === 'step-down' ? whileCounting(access, run) : run());
+      await (command === 'node step-down' ? whileCounting(access, run) : run());
       await isWhole();
     });
 
   if (nodes === 5)
     test('rejoin removes the node and joins it again', async () => {
       const [, follower] = leaderAndFollower(before);
-      const { result, killed: moments } = await killed('rejoin', lab.environment, follower, '--json');
+      const { result, killed: moments } = await killed('node', 'rejoin', lab.environment, follower, '--json');
       const steps = [`remove ${follower} started`, `wipe ${follower} started`, `let-join ${follower} done`];
       expect(moments).toEqual(expect.arrayContaining(steps));
       if (result) expect(result).toMatchObject({ node: follower, voters: expect.arrayContaining([follower]) });
@@ -92,7 +92,7 @@ describe.each(CLUSTERS)('commands on %s with %i nodes, killed at every step', (e
     test('remove removes a dead node, and a deploy replaces it', async () => {
       const [, follower] = leaderAndFollower(await lab.status());
       await killMachine(access, follower);
-      const { result } = await killed('remove', lab.environment, follower, '--lost', '--json');
+      const { result } = await killed('node', 'remove', lab.environment, follower, '--lost', '--json');
       if (result) expect(result).toMatchObject({ removed: follower, quorum: 3, tolerance: 1 });
       await lab.deploy();
       await isWhole();

@@ -25,7 +25,7 @@ describe.runIf(HAS_POSTGRES).each([
   const sockets: Socket[] = [];
   const collector = createServer((socket) => sockets.push(socket.on('error', () => undefined).resume()));
 
-  const stepDown = () => lab.quorate(['step-down', lab.environment, '--json']);
+  const stepDown = () => lab.quorate(['node', 'step-down', lab.environment, '--json']);
   const leader = () =>
     until(
       'three voters serve',

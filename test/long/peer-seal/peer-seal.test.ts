@@ -137,7 +137,7 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
     await until(
       'the node is removed',
       async () => {
-        const { exitCode, text } = await quorate(['remove', lab.environment, removed]);
+        const { exitCode, text } = await quorate(['node', 'remove', lab.environment, removed]);
         return exitCode === 0 || { not: text };
       },
       BACK_MS,

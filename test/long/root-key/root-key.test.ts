@@ -87,7 +87,7 @@ describe.each([
     const [, standby] = leaderAndFollower(await lab.status());
     await (await access.environment.agent(standby)).wipe();
     expect((await lab.deploy()).text).toContain(`join ${standby}`);
-    await succeeds('step-down');
+    await succeeds('node step-down');
     await healthy();
     expect(await get('later')).toBe('closed');
   });

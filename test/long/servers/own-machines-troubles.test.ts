@@ -35,7 +35,7 @@ describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeou
     const { text } = await own.lab.quorate(['diff', own.lab.environment], { variables: SILENT });
     expect(text).toContain(`${node} does not answer`);
     expect(text).not.toContain('rig_server');
-    await own.quorate(['remove', node, '--lost']);
+    await own.quorate(['node remove', node, '--lost']);
     await own.deploy(SILENT);
     expect(await left()).toEqual([node]);
   });
@@ -51,7 +51,7 @@ describe.runIf(HAS_RIG)('troubles on the machines of another provider', { timeou
     const node = await follower();
     await own.rig.destroy(own.nameOf(node));
     await expect(own.lab.cdktfDeploy(SILENT)).rejects.toThrow('QRT-SERVER-TWIN');
-    await own.quorate(['remove', node, '--lost']);
+    await own.quorate(['node remove', node, '--lost']);
     await own.lab.deploy();
     expect(await left()).toEqual([node]);
   });

@@ -101,7 +101,7 @@ describe.each(sealed('shamir'))('snapshots before and after a rekey, %s, seal %s
   test('new shares are lost if leadership moves before they are proven; the former ones stay valid', async () => {
     const before = await keys();
     await json(z.looseObject({ made: z.literal(true) }), ['keys', 'rekey']);
-    expect((await lab.quorate(['step-down', lab.environment])).exitCode).toBe(0);
+    expect((await lab.quorate(['node', 'step-down', lab.environment])).exitCode).toBe(0);
     expect((await lab.quorate(['keys', 'status', lab.environment])).text).toContain(
       'dropped them when leadership moved',
     );

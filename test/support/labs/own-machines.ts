@@ -128,7 +128,7 @@ export class OwnMachines {
   /** A command of Quorate for this environment. Expects this exit code, and returns what it printed. */
   async quorate([command = '', ...rest]: readonly string[], variables = {}, exitCode = 0): Promise<string> {
     const onLine = (line: string) => this.kind === 'qemu' && process.stdout.write(`${line}\n`);
-    const ended = await this.lab.quorate([command, this.lab.environment, ...rest], { variables, onLine });
+    const ended = await this.lab.quorate([...command.split(' '), this.lab.environment, ...rest], { variables, onLine });
     expect(ended.exitCode, ended.text).toBe(exitCode);
     return ended.text;
   }

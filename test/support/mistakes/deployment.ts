@@ -47,7 +47,9 @@ export abstract class Deployment {
 
   /** A command for the stack as it is now. Its text is on one line, without Terraform's frames. */
   async quorate(command: string, ...more: string[]): Promise<Outcome> {
-    return flat(await this.here.quorate([command, this.stack.id, ...more], { variables: this.variables }));
+    return flat(
+      await this.here.quorate([...command.split(' '), this.stack.id, ...more], { variables: this.variables }),
+    );
   }
 
   deploy(...more: string[]): Promise<Outcome> {

@@ -63,7 +63,7 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
       const site = open();
       await harmless(site, 'stack of a copy', async () => {
         expectRefused(await site.quorate('down', '--yes', '--force'), 'QRT-FOREIGN-STORE', `environment ${site.name},`);
-        expectRefused(await site.quorate('step-down'), 'QRT-FOREIGN-STORE');
+        expectRefused(await site.quorate('node step-down'), 'QRT-FOREIGN-STORE');
       });
     });
 
@@ -91,7 +91,7 @@ export function mistakesOfEveryPlatform(open: () => Site, all = true): void {
       try {
         expect(await site.deployed()).toContain('nothing to do');
         expect((await site.terraform('apply')).text).toContain('No changes.');
-        expect((await site.quorate('peers')).text).toContain(voters[0]);
+        expect((await site.quorate('node peers')).text).toContain(voters[0]);
         // Advice quotes the name that it was created with.
         expect((await site.lab.quorate(['diff', site.name])).exitCode).toBe(0);
       } finally {

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { enrol } from '../../../src/agent/commands/configure.js';
 import { agentCommands } from '../../../src/agent/http/commands.js';
-import { dispatch, type Route } from '../../../src/agent/http/router.js';
+import { dispatch } from '../../../src/agent/http/router.js';
 import { certificateRequest, ensureKeys } from '../../../src/agent/keys/keys.js';
 import { peerServer } from '../../../src/agent/peers/peer-server.js';
 import { Replication } from '../../../src/agent/snapshots/keep-replicating.js';
@@ -73,8 +73,8 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     return (world.capacity - lists.flat().length) * SIZE;
   };
 
-  /** @param options `released`: an agent that does not replicate; `closed`: no other node can connect to it */
-  async function add(id: string, { released = false, closed = false } = {}) {
+  /** @param options `closed`: no other node can connect to it */
+  async function add(id: string, { closed = false } = {}) {
     const [slot, address] = [id.slice(0, 1), `127.96.${randomInt(256)}.${randomInt(1, 255)}`];
     const { node } = fakeNode({}, { identity: { ...IDENTITY, slot, machine_id: id, address } });
     const member = {
@@ -89,15 +89,13 @@ export async function fleet(keep = DEFAULT_RETENTION) {
     const { certificate } = await signer.signServer(certificateRequest(node.home, id), identity);
     const { server, client } = await signer.authorities();
     await enrol(node, { certificate, server_ca: bundle(server), client_ca: bundle(client) });
-    if (!released && !closed) {
+    if (!closed) {
       const port = peerServer(node);
       onTestFinished(() => void port.close());
       await once(port.listen(PORTS.peers, address), 'listening');
     }
     const disk = node.replicas.dir;
-    const list = { method: 'GET', path: '/v1/snapshots', answer: async () => ({ snapshots: await disk.list() }) };
-    const isOld = ({ method, path }: Route) => method !== 'PUT' && /\/(verify|hold|piece)$/.test(path);
-    const routes = released ? [list, ...agentCommands(node).filter(isOld)] : agentCommands(node);
+    const routes = agentCommands(node);
     const socket = await serve((request, response) => {
       world.requests.push(`${request.method} ${request.url?.split('?')[0]}`);
       if (added.answers-- > 0) void dispatch(routes, request, response);

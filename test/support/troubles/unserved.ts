@@ -214,8 +214,8 @@ export async function sealedNamespace(scene: Scene): Promise<void> {
   const warning = /QRT-RISK-NAMESPACE-SEAL.*team\/tenant\//s;
   const changed = { variables: { QUORATE_LAB_NODES: '5' } };
   expect((await lab.quorate(['diff', lab.environment], changed)).text).toMatch(warning);
-  expect((await lab.quorate(['step-down', lab.environment, '--plan'])).text).toMatch(warning);
-  expect((await lab.quorate(['step-down', lab.environment])).text).toMatch(warning);
+  expect((await lab.quorate(['node', 'step-down', lab.environment, '--plan'])).text).toMatch(warning);
+  expect((await lab.quorate(['node', 'step-down', lab.environment])).text).toMatch(warning);
   const { problems } = await scene.observe(
     'only the namespace is wrong',
     (report) => report.problems.length === 1 && report.problems[0]?.code === 'QRT-NAMESPACE-SEALED',

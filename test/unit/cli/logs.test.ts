@@ -10,7 +10,7 @@ import { deployedProject, emptyProject } from '../../support/cli/project.js';
 import { filesInArchive } from '../../support/cli/support-archive.js';
 import { checkout } from '../../support/drivers/checkout.js';
 
-/** A lab whose agents are processes that do not know the command for logs, like those of earlier releases. */
+/** A lab whose agents are processes that do not know the command for logs. */
 async function lab() {
   const { root, driver, spec } = await checkout();
   const create = async (slot: string) => {
@@ -25,7 +25,7 @@ async function lab() {
 }
 
 describe('quorate logs', () => {
-  test('shows the platform’s logs of an earlier agent and of a node that is off, and says so', async () => {
+  test('shows the platform’s logs of an agent that sends none and of a node that is off, and says so', async () => {
     const { dir, driver, create } = await lab();
     const [a, b] = [await create('a'), await create('b')];
     await driver.cutPower(b.id);
@@ -37,7 +37,7 @@ describe('quorate logs', () => {
       `${b.id} agent   agent answers`,
       `${b.id} engine  last of b`,
     ]);
-    expect(stderr).toContain(`${a.id}: its agent is from an earlier release`);
+    expect(stderr).toContain(`${a.id}: its agent sent no logs`);
     expect(stderr).toContain(`${b.id}: its agent sent no logs`);
 
     for (const node of ['b', b.id]) {
@@ -83,7 +83,7 @@ describe('quorate logs', () => {
       await following;
     }
     expect(new Set(lines).size).toBe(lines.length);
-    expect(notices.filter((text) => text.includes('earlier release'))).toHaveLength(2);
+    expect(notices.filter((text) => text.includes('its agent sent no logs'))).toHaveLength(2);
   });
 });
 

@@ -67,20 +67,17 @@ test('`help COMMAND` describes that command', async () => {
   expect(command?.helpInformation()).toMatch(/<environment>\n\nshow the cluster.*--watch/s);
 });
 
-test.each([...COMMANDS, 'peers', 'step-down', 'remove', 'join', 'rejoin'])(
-  '%s is loaded alone, and its help states its exit codes',
-  async (name) => {
-    const program = await programFor([name]);
-    expect(program.commands.map((command) => command.name())).toEqual([name]);
-    const [command] = program.commands;
-    const leaves = command?.commands.length ? command.commands : [command];
-    for (const leaf of leaves) {
-      let help = '';
-      leaf?.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-      expect(help).toMatch(/Exit codes: 0 /);
-    }
-  },
-);
+test.each(COMMANDS)('%s is loaded alone, and its help states its exit codes', async (name) => {
+  const program = await programFor([name]);
+  expect(program.commands.map((command) => command.name())).toEqual([name]);
+  const [command] = program.commands;
+  const leaves = command?.commands.length ? command.commands : [command];
+  for (const leaf of leaves) {
+    let help = '';
+    leaf?.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+    expect(help).toMatch(/Exit codes: 0 /);
+  }
+});
 
 test.each([
   [['status'], 'commander.missingArgument'],

@@ -2,8 +2,7 @@ import { expect, test } from 'vitest';
 import { engineOptionsOf } from '../../../src/constructs/engine-options.js';
 import { type EngineOptionsProps, Seal, type TransitSealProps } from '../../../src/constructs/index.js';
 import { sealStanza } from '../../../src/engine/index.js';
-import { asKeptBy, digestOf, sealConfiguration } from '../../../src/schema/index.js';
-import { CONFIGURATION } from '../../support/agent/machine.js';
+import { sealConfiguration } from '../../../src/schema/index.js';
 
 test('an engine without options adds no attribute', () => {
   expect(engineOptionsOf({})).toBeUndefined();
@@ -64,22 +63,17 @@ test.each([
   expect(() => Seal.transit({ ...TRANSIT, ...change } as TransitSealProps)).toThrow(message);
 });
 
-test("Azure's cloud and resource reach the engine; earlier agents drop them and the options", () => {
+test("Azure's cloud and resource reach the engine", () => {
   const seal = Seal.azureKeyVault({ ...AZURE, environment: 'AZURECHINACLOUD', resource: 'managedhsm.azure.cn' });
   expect(stanza(seal)).toContain('environment = "AZURECHINACLOUD"\n  resource = "managedhsm.azure.cn"');
   expect(() => Seal.azureKeyVault({ ...AZURE, resource: 'https://vault.azure.net' })).toThrow('a DNS suffix');
-  const sent = { ...CONFIGURATION, seal: configured(seal), additions: { server: 'a = 1' } };
-  expect(digestOf(asKeptBy(5, sent))).toBe(digestOf({ ...CONFIGURATION, seal: configured(Seal.azureKeyVault(AZURE)) }));
-  expect(digestOf(asKeptBy(6, sent))).toBe(digestOf(sent));
 });
 
-test('the hash of an RSA key in an HSM reaches the stanza, and agents that do not know it keep their digest', () => {
+test('the hash of an RSA key in an HSM reaches the stanza', () => {
   const key = { lib: '/hsm.so', tokenLabel: 't', keyLabel: 'k' };
   const [plain, seal] = [configured(Seal.pkcs11(key)), configured(Seal.pkcs11({ ...key, rsaOaepHash: 'sha1' }))];
   const secrets = { token: undefined, serverCa: '', keys: [], credentials: { text: '1234', file: '' } };
   expect(sealStanza(seal, secrets)).toContain('rsa_oaep_hash = "sha1"');
   expect(sealStanza(plain, secrets)).not.toContain('rsa_oaep_hash');
-  expect(digestOf(asKeptBy(8, { ...CONFIGURATION, seal }).seal)).toBe(digestOf(plain));
-  expect(asKeptBy(9, { ...CONFIGURATION, seal }).seal).toEqual(seal);
   expect(() => configured(Seal.pkcs11({ ...key, rsaOaepHash: 'md5' as never }))).toThrow('rsa_oaep_hash');
 });

@@ -1,7 +1,7 @@
 import { rootCertificates } from 'node:tls';
 import { describe, expect, test } from 'vitest';
 import { storageOf } from '../../../src/constructs/object-storage.js';
-import { asKeptBy, type RuntimeConfiguration, snapshotSchedule, snapshotStorage } from '../../../src/schema/index.js';
+import { snapshotStorage } from '../../../src/schema/index.js';
 
 const HOST_KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)}`;
 const DIR = { host: 'nas.example.com', user: 'vault', folder: '/srv/v', hostKey: HOST_KEY, credentialsId: 'backup' };
@@ -43,17 +43,4 @@ describe('the storage in a cluster’s attributes', () => {
     'is either a bucket or a directory with credentials: %#',
     (storage) => expect(() => snapshotStorage.parse({ ...usual, ...storage })).toThrow('expected either'),
   );
-
-  test('is kept from agents that are too old to use it', () => {
-    const kept = (format: number, storage: object) => {
-      const keep = { hourly: 1, daily: 0, weekly: 0 };
-      const snapshots = snapshotSchedule.parse({ every: 60, keep, storage: { ...usual, ...storage } });
-      const configuration = { snapshots, audit: null, seal: { type: 'shamir' } } as RuntimeConfiguration;
-      return asKeptBy(format, configuration).snapshots?.storage;
-    };
-    expect(kept(6, BUCKET)).toMatchObject(BUCKET);
-    expect(kept(6, { ...BUCKET, credentials_id: 'backup' })).toBeNull();
-    expect(kept(6, { sftp, credentials_id: 'backup' })).toBeNull();
-    expect(kept(7, { sftp, credentials_id: 'backup' })).toMatchObject({ sftp });
-  });
 });

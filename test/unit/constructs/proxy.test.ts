@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 import { proxyOf } from '../../../src/constructs/proxy.js';
-import { asKeptBy, digestOf } from '../../../src/schema/index.js';
-import { CONFIGURATION } from '../../support/agent/machine.js';
 
 const url = 'http://proxy.example.net:3128';
 
@@ -16,10 +14,4 @@ test.each([
   [{ url, except: ['x\nLD_PRELOAD=/tmp/x'] }, 'except.0: expected a name'],
 ])('is refused in another form: %j', (props, message) => {
   expect(() => proxyOf(props)).toThrow(message);
-});
-
-test('an agent of an earlier release has the configuration that it was sent, although it drops the proxy', () => {
-  const sent = { ...CONFIGURATION, proxy: { url, except: [] } };
-  for (const format of [undefined, 1, 2]) expect(digestOf(asKeptBy(format, sent))).toBe(digestOf(CONFIGURATION));
-  expect(digestOf(asKeptBy(3, sent))).toBe(digestOf(sent));
 });

@@ -43,12 +43,6 @@ test('hosts that return after a failed replacement get the slots of their runnin
   expect(assignSlots(list('zyx'), holders({ x: 'a', v: 'b', w: 'c' }), XYZ)).toEqual({ x: 'a', y: 'b', z: 'c' });
 });
 
-test('a swap that an earlier release has begun is finished or undone as the list says', () => {
-  const running = [...XYZ, ...holders({ y: 'a', x: 'b' })];
-  expect(assignSlots(list('yxz'), [], running)).toEqual({ y: 'a', x: 'b', z: 'c' });
-  expect(assignSlots(list('xyz'), [], running)).toEqual({ x: 'a', y: 'b', z: 'c' });
-});
-
 test('a host that changes its site gets a slot there', () => {
   expect(assignSlots([host('x', true), ...list('wyz')], XYZ, [])).toEqual({ x: 'fa', w: 'a', y: 'b', z: 'c' });
 });

@@ -53,12 +53,6 @@ describe('an environment of an earlier release', () => {
     await identify(environment, spec(THREE), OTHER);
     expect((await readIdentity(environment.store))?.id).toBe(OTHER);
   });
-
-  test('goes on without an identity while its IAM policy denies that document', async () => {
-    const denied = () => Promise.reject(Object.assign(new Error('denied'), { name: 'AccessDenied' }));
-    const store = Object.assign(new MemoryStore(), { get: denied, put: denied });
-    expect(await ensureIdentity({ name: 'prod', store })).toBeUndefined();
-  });
 });
 
 test('the state of another environment of the same name is refused', async () => {

@@ -49,13 +49,12 @@ done
 {
   grep -rhoiE '(ansible|puppet|chef|salt) managed|(managed|generated) by (ansible|puppet|chef|salt)' "$@" "$(show FragmentPath "$unit")"
   grep -rhoE 'ansible-pull|puppet (agent|apply)|chef-client|salt-call' /etc/crontab /etc/cron.d /var/spool/cron
-} 2>/dev/null | grep -oiE 'ansible|puppet|chef|salt' | tr '[:upper:]' '[:lower:]' | sed 's/^/manager - /'
-echo "state - $(show LoadState "$unit")"`;
+} 2>/dev/null | grep -oiE 'ansible|puppet|chef|salt' | tr '[:upper:]' '[:lower:]' | sed 's/^/manager - /'`;
 
 const KINDS: Readonly<Record<string, string>> = { unit: 'the unit', timer: 'the timer of', cron: 'the cron job' };
 
-/** What happens to each use. @param isMasked whether the old unit is masked, and has no stand-in */
-function outcomesOf({ unit, raftPath, api }: Installed, isMasked: boolean) {
+/** What happens to each use. */
+function outcomesOf({ unit, raftPath, api }: Installed) {
   const outcomes: Record<string, Pick<Dependent, 'outcome' | 'fix'>> = {
     server: { outcome: 'starts a server itself, with outdated data', fix: 'Disable it.' },
     data: {
@@ -66,12 +65,7 @@ function outcomesOf({ unit, raftPath, api }: Installed, isMasked: boolean) {
       outcome: `reads the journal or the process ID of ${unit}, which no longer runs an engine`,
       fix: 'Use /v1/sys/health, or `quorate logs`.',
     },
-    unit: isMasked
-      ? {
-          outcome: `requires ${unit}, which is masked`,
-          fix: 'Replace the mask with a stand-in: `quorate adopt ENV --in-place`. Then start it.',
-        }
-      : { outcome: `requires ${unit}, and continues with its stand-in` },
+    unit: { outcome: `requires ${unit}, and continues with its stand-in` },
     api: { outcome: `continues, if it only uses the API on port ${api.port}` },
   };
   return outcomes;
@@ -89,7 +83,7 @@ export async function automationOn(shell: Pick<HostShell, 'run'>, installed: Ins
   const preamble = Object.entries(variables).map(([name, value]) => `${name}=${quotedWord(value)}`);
   const script = [...preamble, `set -- ${configPaths.map(quotedWord).join(' ')}`, SCRIPT].join('\n');
   const lines = new Set((await shell.run(`find what depends on ${unit}`, script)).split('\n'));
-  const outcomes = outcomesOf(installed, lines.has('state - masked'));
+  const outcomes = outcomesOf(installed);
   return [...lines].flatMap((line): Dependent[] => {
     const [, kind = '', use = '', name = ''] = /^(\w+) (\S+) (.+)$/.exec(line) ?? [];
     if (kind === 'manager') {

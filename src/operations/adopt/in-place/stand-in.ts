@@ -54,14 +54,13 @@ ${commands}
 for one in $bound; do ${START_ALONE} "$one"; done`;
 }
 
-/** Shell text that stops `$unit`, and starts its stand-in. It also replaces the mask of an earlier release. */
+/** Shell text that stops `$unit`, and starts its stand-in. */
 export function installStandIn(api: OldInstallation['api']): string {
   // The reload comes after the stop, because systemd then no longer knows the unit's KillSignal and ExecStop. The second
   // stop ends a process that somebody has started between the two.
   return keepingDependents(`mkdir -p "${CONTROL}/$unit.d"
 rm -f ${FILE}
 printf %s ${quotedWord(unitText(api))} | tee ${FILE} > ${DROP_IN}
-systemctl --quiet --no-reload unmask "$unit"
 sync -f ${CONTROL}
 ${STOP} || [ $? = 5 ]
 systemctl daemon-reload
@@ -69,7 +68,7 @@ ${STOP}
 ${START_ALONE} "$unit"`);
 }
 
-/** Shell text that removes the stand-in, or the mask of an earlier release, and starts `$unit`. */
+/** Shell text that removes the stand-in and any mask, and starts `$unit`. */
 export const REMOVE_STAND_IN = keepingDependents(`${STOP}
 rm -f ${FILE} ${DROP_IN}
 rmdir "${CONTROL}/$unit.d" ${CONTROL} 2>/dev/null || true

@@ -15,7 +15,6 @@ import {
   AGENT_SOCKET,
   endOfLog,
   HOST_KEY_ON_CONSOLE,
-  hasCode,
   MACHINE_USERS,
   type MachineSite,
   PORTS,
@@ -235,16 +234,15 @@ export class Ec2Client implements PlatformClient {
     return { host, user: MACHINE_USERS.operator, privateKey, hostKey, dial: dial && (() => dial(host)) };
   }
 
-  /** Connects through the machine's agent. An agent of an earlier version cannot relay: then the network has to do. */
+  /** Connects through the machine's agent. */
   async #engineAt(address: string): Promise<Duplex> {
     const enrolled = (await this.#machines.all()).find((machine) => machine.address === address)?.enrolled;
     if (!enrolled) return await connectDirectly(address, PORTS.api);
     try {
       return await this.#pool.engine(await this.#target(enrolled.address, enrolled.host_key), AGENT_SOCKET);
     } catch (error) {
-      const isOwn = hasCode(error, 'QRT-NO-RELAY');
       // A user who may only plan cannot read the SSH key.
-      if (!isOwn && !isDenied(error)) throw error;
+      if (!isDenied(error)) throw error;
       return await connectDirectly(address, PORTS.api).catch(() => Promise.reject(error));
     }
   }

@@ -15,11 +15,11 @@ import { temporaryDir } from '../../../support/state/temporary-dir.js';
 const ADDRESS = '127.64.207.1';
 const SNAPSHOT = 'x'.repeat(3_000_000);
 
-/** An agent on a socket of its own. One that does not relay is of an earlier version. */
-async function agent(relays: boolean): Promise<string> {
+/** An agent on a socket of its own. */
+async function agent(): Promise<string> {
   const path = join(await temporaryDir(), 'agent.sock');
   const api = createServer((_, response) => response.end());
-  if (relays) relayToEngine(api, ADDRESS);
+  relayToEngine(api, ADDRESS);
   await new Promise<void>((listening) => api.listen(path, listening));
   onTestFinished(() => void api.close());
   return path;
@@ -40,7 +40,7 @@ async function engine(): Promise<string> {
 }
 
 test('the relay leads to the engine of its machine: TLS, many requests and long answers go through', async () => {
-  const [path, ca] = [await agent(true), await engine()];
+  const [path, ca] = [await agent(), await engine()];
   let dialled = 0;
   const client = new EngineClient({
     address: `https://${ADDRESS}:${PORTS.api}`,
@@ -56,7 +56,6 @@ test('the relay leads to the engine of its machine: TLS, many requests and long 
   expect((await text(await client.raft.snapshot())).length).toBe(SNAPSHOT.length);
 });
 
-test('the error says when the agent has no relay, or the relay finds no engine', async () => {
-  await expect(throughAgent(connect(await agent(false)), 'a')).rejects.toMatchObject({ code: 'QRT-NO-RELAY' });
-  await expect(throughAgent(connect(await agent(true)), 'a')).rejects.toThrow('the engine of a accepts no connections');
+test('the error says when the relay finds no engine', async () => {
+  await expect(throughAgent(connect(await agent()), 'a')).rejects.toThrow('the engine of a accepts no connections');
 });

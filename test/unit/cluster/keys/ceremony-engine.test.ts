@@ -23,12 +23,6 @@ async function wayTo(engine: EngineRelease, answer: (request: AgentRequest) => A
   return { asked, port, ...(await ceremonyEngine({ access, spec: { ...spec(THREE), engine } }, LEADER)) };
 }
 
-test('with an agent of the first release, shares go to the engine’s port and the holder is warned of strangers', async () => {
-  const { engine, port, caution } = await wayTo(OPENBAO, () => ({ status: 404, body: { message: 'no verb' } }));
-  expect(engine).toBe(port);
-  expect(caution).toContain('its machine is of an earlier version: the next deploy replaces it');
-});
-
 test('with an engine that cannot be closed, shares go to its port with a warning, and its agent is not asked', async () => {
   const { engine, port, caution, asked } = await wayTo({ name: 'vault', version: '1.21.1' }, () => ({
     status: 500,

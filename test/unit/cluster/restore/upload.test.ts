@@ -16,10 +16,7 @@ async function way(agent: object = {}) {
   const { snapshots, manifest } = await kept();
   const storage = new MemoryCopies();
   const disk = new SnapshotDir(dir());
-  const fetchSnapshot = async (wanted: SnapshotManifest) => {
-    await fetchCopy(disk, storage, wanted);
-    return true;
-  };
+  const fetchSnapshot = (wanted: SnapshotManifest) => fetchCopy(disk, storage, wanted);
   const lines: string[] = [];
   const steps = context({ agents: { [NODE]: { fetchSnapshot, ...agent } }, storage });
   const ctx: StepContext = {
@@ -41,7 +38,7 @@ test('a snapshot without a copy is put into the storage, and fetched from there 
 });
 
 test('a snapshot that the machine can get by itself is not sent', async () => {
-  const { ctx, manifest, storage } = await way({ fetchSnapshot: async () => true });
+  const { ctx, manifest, storage } = await way({ fetchSnapshot: async () => undefined });
   expect(await sendAhead(ctx, NODE, manifest)).not.toBeNull();
   expect(storage.kept.size).toBe(0);
 });
@@ -50,12 +47,6 @@ test('a snapshot in escrow never goes to the storage', async () => {
   const { ctx, manifest, storage } = await way();
   expect(await sendAhead(ctx, NODE, { ...manifest, kind: 'escrow' })).toBeNull();
   expect(storage.kept.size).toBe(0);
-});
-
-test('a snapshot is uploaded from here if the agent is of an earlier version', async () => {
-  const { ctx, manifest, lines } = await way({ fetchSnapshot: async () => false });
-  expect(await sendAhead(ctx, NODE, manifest)).toBeNull();
-  expect(lines).toEqual([]);
 });
 
 test('a snapshot is uploaded from here if the storage fails, and the command says so', async () => {

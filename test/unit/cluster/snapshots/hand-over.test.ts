@@ -46,7 +46,6 @@ async function upgraded(old = {}) {
 
 test.each([
   ['directly', {}, false],
-  ['through the workstation from agents of an earlier release', { released: true }, true],
   ['through the workstation past a firewall', { closed: true }, true],
 ])('a deploy gives the members the snapshots of the old nodes %s', async (_, old, isRelayed) => {
   const { blue, green, collect, world } = await upgraded(old);
@@ -145,7 +144,7 @@ test('prune deletes on the nodes what nobody reads, and it is not replicated bac
 test('law 18: no step destroys the last copy of a retained snapshot', async () => {
   const outcomes = new Set<string>();
   const history = fc.record({
-    old: fc.record({ released: fc.boolean(), closed: fc.boolean() }),
+    old: fc.record({ closed: fc.boolean() }),
     holders: fc.array(fc.subarray<0 | 1>([0, 1], { minLength: 1 }), { minLength: 1, maxLength: 4 }),
     capacity: fc.integer({ min: 0, max: 6 }),
     answers: fc.array(fc.oneof(fc.constant(999), fc.nat(6)), { minLength: 4, maxLength: 4 }),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { runtimeConfigurationOf } from '../../../../src/cluster/index.js';
-import { asKeptBy, credentialsIdOf, digestOf, runtimeConfiguration } from '../../../../src/schema/index.js';
+import { credentialsIdOf, digestOf, runtimeConfiguration } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 
 describe('runtime configuration', () => {
@@ -35,13 +35,11 @@ describe('runtime configuration', () => {
     expect(seal).toEqual({ type: 'gcpckms', ...options });
   });
 
-  it('is for an agent that knows no credentials what that agent keeps of it', () => {
+  it('has the id of the credentials of a seal', () => {
     const options = { project: 'p', region: 'r', key_ring: 'ring', crypto_key: 'key' };
     const seal = (more: object) =>
       runtimeConfigurationOf(spec(THREE, { seal: { ...seals, type: 'gcpckms', options: { ...options, ...more } } }));
     const named = seal({ credentials_id: '1' });
-    expect(digestOf(asKeptBy(2, named))).toBe(digestOf(seal({})));
-    expect(digestOf(asKeptBy(3, named))).toBe(digestOf(named));
     expect(digestOf(named)).not.toBe(digestOf(seal({ credentials_id: '2' })));
     expect([credentialsIdOf(named), credentialsIdOf(seal({}))]).toEqual(['1', undefined]);
     expect(credentialsIdOf({ seal: { type: 'shamir' }, former_seal: named.seal })).toBe('1');
@@ -60,8 +58,6 @@ describe('runtime configuration', () => {
     expect(of('2.7.2', true).standby_reads).toBeUndefined();
     expect(of('2.4.4', null).standby_reads).toBeUndefined();
     expect(runtimeConfigurationOf(spec(THREE)).standby_reads).toBeUndefined();
-    // Agents of earlier versions drop it, and so do not count as outdated.
-    expect(digestOf(asKeptBy(4, of('2.7.2', false)))).toBe(digestOf(of('2.7.2', true)));
   });
 
   it.each([

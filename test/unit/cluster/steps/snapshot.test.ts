@@ -83,13 +83,6 @@ describe('where snapshots go through object storage', () => {
     expect(lines).toEqual([]);
   });
 
-  test('the engine sends it to the operator if the agent is of an earlier version', async () => {
-    const way = { ...(await exchange()), agent: { takeSnapshot: async () => null } };
-    const { steps, lines } = leaderSending([await archiveOf(50)], way);
-    expect(await snapshot(steps, 'manual', 'a test')).toMatchObject({ index: 50 });
-    expect(lines).toEqual([]);
-  });
-
   test('the engine sends it to the operator if the storage fails, and the command says so', async () => {
     const refused = new QuorateError('QRT-SNAPSHOT-STORAGE', 's3://a-place/: could not write', 'Check it.');
     const way = { ...(await exchange()), agent: { takeSnapshot: () => Promise.reject(refused) } };

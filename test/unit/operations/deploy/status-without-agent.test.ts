@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { runtimeConfigurationOf } from '../../../../src/cluster/index.js';
 import { statusFromOutside } from '../../../../src/operations/deploy/status-without-agent.js';
-import { asKeptBy, digestOf } from '../../../../src/schema/index.js';
+import { digestOf } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 
 test('a node whose agent cannot be asked counts as configured, with settings of the newest format too', async () => {
@@ -12,5 +12,5 @@ test('a node whose agent cannot be asked counts as configured, with settings of 
     leader: async () => undefined,
   };
   const { configuration } = await statusFromOutside({ id: THREE[0] } as never, declared, engine as never, 'healthy');
-  expect(configuration.digest).toBe(digestOf(asKeptBy(configuration.format, runtimeConfigurationOf(declared))));
+  expect(configuration.digest).toBe(digestOf(runtimeConfigurationOf(declared)));
 });

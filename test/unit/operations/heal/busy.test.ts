@@ -39,12 +39,3 @@ test("a deploy waits for the service's work, but not for another deploy", async 
   expect(lines.at(-1)).toBe('deployed');
   expect(await deploying(environment, () => deploying(environment, async () => 'both'))).toBe('both');
 });
-
-test('a policy of an earlier release, which denies the work lock, stops neither a deploy nor a repair', async () => {
-  const { environment } = await deployedProject();
-  const get = environment.store.get.bind(environment.store);
-  const denied = Object.assign(new Error('denied'), { name: 'AccessDenied' });
-  environment.store.get = (key) => (key === 'cluster/work' ? Promise.reject(denied) : get(key));
-  expect(await deploying(environment, () => busyWith(environment))).toBeNull();
-  expect(await withServiceLock(environment, async () => 'repaired')).toBe('repaired');
-});

@@ -2,8 +2,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { CARRIED, CARRIED_13 } from '../../../../src/image/index.js';
 import { amiRecipe } from '../../../../src/platforms/aws/recipe.js';
 
-test("the AMI's recipe is the released one: a change replaces every machine", () => {
-  expect(amiRecipe(null, 'amd64')).toBe('sha256:d46ef84586d6e309fb3dd175f297b02909c2b2f81cd4a2da852efae044c8ec06');
+test("the AMI's recipe is pinned: a change replaces every machine", () => {
+  expect(amiRecipe(null, 'amd64')).toBe('sha256:62069adac99bd98dd9e17e6af14291bf7d968de392c5496b0a50789d86eeaa59');
 });
 
 test.each([

@@ -67,10 +67,10 @@ describe('applying what was approved', () => {
     });
   });
 
-  it('needs a new approval after one by an earlier version, or under other rules', () => {
+  it('needs a new approval after one that holds nothing to compare, or under other rules', () => {
     const { approval, ...rest } = approved;
-    const earlier = toReview({ ...rest, fingerprint: `qrf1:${'0'.repeat(64)}` });
-    expect(refusalOf(earlier, approved)?.join(' ')).toMatch(/an earlier version of quorate.*review the plan again/);
+    const empty = toReview(rest);
+    expect(refusalOf(empty, approved)?.join(' ')).toMatch(/holds nothing.*review the plan again/);
     const others = { ...approved, approval: { rules: '1-0', key: null, masked: [] } };
     expect(refusalOf(others, approved)?.join(' ')).toContain(
       `version 1-0 of the rules, and this is version ${approval?.rules}`,

@@ -55,7 +55,6 @@ test('a snapshot is taken for an operator, is in the storage when the answer com
   };
   const { agent, disk } = await machine(engine, location);
   const taken = await agent.takeSnapshot(WHY, LONG);
-  if (taken === null) throw new Error('this agent is not of an earlier version');
   expect(taken).toMatchObject({ ...WHY, index: 70, cluster_id: ORIGIN.cluster_id });
   const copies = new ObjectCopies(location.storage, taken.cluster_id);
   expect(await copies.manifest(taken)).toEqual(taken);
@@ -71,11 +70,11 @@ test('a snapshot is fetched from the storage only if it is the one of the manife
   const altered = { ...manifest, sha256: '0'.repeat(64) };
   await expect(agent.fetchSnapshot(altered, LONG)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-ALTERED' });
   expect(await disk.list()).toEqual([]);
-  expect(await agent.fetchSnapshot(manifest, LONG)).toBe(true);
+  await agent.fetchSnapshot(manifest, LONG);
   await disk.verify(manifest);
   location.objects.clear();
   // It is on the disk now.
-  expect(await agent.fetchSnapshot(manifest, LONG)).toBe(true);
+  await agent.fetchSnapshot(manifest, LONG);
   const missing = { ...manifest, id: '20200101T000000Z-1' };
   await expect(agent.fetchSnapshot(missing, LONG)).rejects.toMatchObject({ code: 'QRT-SNAPSHOT-STORAGE' });
 });
@@ -129,7 +128,7 @@ describe.runIf(HAS_VAULT)('a real engine', () => {
         const manifest = await snapshots.keep(archive, { ...ORIGIN, cluster_id });
         await snapshots.beginAnew();
         await copies.put(manifest, snapshots.archiveOf(manifest.id));
-        expect(await own.agent.fetchSnapshot(manifest, LONG)).toBe(true);
+        await own.agent.fetchSnapshot(manifest, LONG);
         return manifest.id;
       };
       const token = root.tokenInUse ?? '';
