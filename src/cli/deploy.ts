@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { deploy } from './deploy/phases.js';
+import { deploy, destroy } from './deploy/phases.js';
 import type { DeployOptions } from './deploy/request.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { addVariableOptions, detailsOption } from './review-options.js';
@@ -43,9 +43,7 @@ export function destroyCommand(io: CommandIO = processIO): Command {
     .addOption(localOption())
     .addOption(detailsOption())
     .option('--json', 'print the result as JSON; needs --auto-approve', false)
-    .action((name: string, options: DeployOptions) =>
-      runCommand(io, EXIT.failed, () => deploy(io, name, { ...options, destroy: true })),
-    );
+    .action((name: string, options: DeployOptions) => runCommand(io, EXIT.failed, () => destroy(io, name, options)));
   return withExitCodes(command, { 0: 'destroyed, or there was nothing', 1: 'refused or failed' });
 }
 

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { forJobLog, processIO, wrap } from '../lib/index.js';
 import { render, renderOptionsFor } from '../review/index.js';
-import { noteHolders } from './deploy/new-custody.js';
+import { noteHolders } from './deploy/planned-resources.js';
 import { EXIT, printError } from './exit.js';
 import { addReportOptions, type ReportOptions } from './review-options.js';
 import { reviewStack } from './review-run.js';

@@ -45,7 +45,7 @@ export async function showPlanFile({ bytes, name, path, madeBy }: PlanFile): Pro
     for (const program of programsFor(madeBy)) {
       for (const dir of new Set([...ready, dirs[0] ?? process.cwd()])) {
         try {
-          const json = await showPlan(file, dir, program);
+          const json = await showPlan(file, dir, { ...process.env, TERRAFORM_BINARY_NAME: program });
           return { json, apply: path === undefined ? undefined : applyCommand(program, dir, file) };
         } catch (error) {
           errors.push(error);

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { privateDir } from './private-directory.js';
-import { planningFailed, runTerraform } from './run.js';
+import { planningFailed, runTerraform, type TerraformOptions } from './run.js';
 
 /** An instance of a managed resource of the root module. The next refresh reads the attributes that it does not have. */
 export interface StateObject {
@@ -36,8 +36,12 @@ export function addressOf({ type, name, index }: Pick<StateObject, 'type' | 'nam
  * @param provider its source address
  * @throws QuorateError `QRT-REVIEW-PLAN`
  */
-export async function addToState(dir: string, provider: string, objects: readonly StateObject[]): Promise<void> {
-  const pulled = /^\{$.*^\}$|^\{.*\}$/ms.exec(await terraform(dir, ['state', 'pull']))?.[0];
+export async function addToState(
+  stack: TerraformOptions,
+  provider: string,
+  objects: readonly StateObject[],
+): Promise<void> {
+  const pulled = /^\{$.*^\}$|^\{.*\}$/ms.exec(await terraform(stack, ['state', 'pull']))?.[0];
   const next = state.parse(pulled ? JSON.parse(pulled) : { version: 4, lineage: '', serial: 0, resources: [] });
   for (const { type, name, index, version = 0, attributes, dependencies } of objects) {
     const known = next.resources.find(
@@ -52,14 +56,14 @@ export async function addToState(dir: string, provider: string, objects: readonl
   try {
     const file = join(scratch.path, 'terraform.tfstate');
     await writeFile(file, JSON.stringify({ ...next, lineage: next.lineage || randomUUID(), serial: next.serial + 1 }));
-    await terraform(dir, ['state', 'push', file]);
+    await terraform(stack, ['state', 'push', file]);
   } finally {
     scratch.remove();
   }
 }
 
-async function terraform(dir: string, args: readonly string[]): Promise<string> {
-  const { succeeded, output, stateError } = await runTerraform(args, { dir });
+async function terraform(stack: TerraformOptions, args: readonly string[]): Promise<string> {
+  const { succeeded, output, stateError } = await runTerraform(args, stack);
   if (succeeded) return output;
   throw planningFailed('existing objects could not be added to the state', stateError ?? output.replace(/^\{.*/ms, ''));
 }

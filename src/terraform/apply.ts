@@ -127,7 +127,7 @@ export async function applyPlan(
       [PROGRESS_FILE]: file,
       ...(approved !== undefined && { [APPROVED_BY]: approved }),
     };
-    const env = { ...own, ...(await provider.variablesToApply()) };
+    const env = { ...plan.env, ...own, ...(await provider.variablesToApply()) };
     const onStart = (pid: number) => {
       provider.handOver(pid, own);
       if (plan.paths) forget = recordApply(plan.paths, pid);

@@ -46,6 +46,11 @@ export async function chooseTerraform(cwd: string, name: string | null, run?: Ru
   return program !== before;
 }
 
+/** Adds the choice of {@link chooseTerraform} to variables that were copied before it, unless they have their own. */
+export function withChosenTerraform(env = process.env): NodeJS.ProcessEnv {
+  return { ...env, [VARIABLE]: env[VARIABLE] || process.env[VARIABLE] };
+}
+
 async function ownOpenTofu(): Promise<string> {
   const { note } = processIO;
   let isDownloaded = false;

@@ -1,6 +1,7 @@
+import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { ADMINISTRATORS, hasCode } from '../schema/index.js';
-import { lastConfigurations } from './synthesis.js';
+import { lastConfigurations, type SynthesisedStack } from './synthesis.js';
 
 const configurationStack = z.looseObject({
   '//': z.object({ metadata: z.object({ stackName: z.string() }) }),
@@ -16,7 +17,11 @@ export function configurationStacks(root: string, output?: string) {
 }
 
 /** Undefined if this synthesized stack is not a configuration stack. */
-export function configurationStackOf(stack: unknown) {
+export function configurationStackIn({ configurationFile }: Pick<SynthesisedStack, 'configurationFile'>) {
+  return configurationStackOf(JSON.parse(readFileSync(configurationFile, 'utf8')));
+}
+
+function configurationStackOf(stack: unknown) {
   const configuration = configurationStack.safeParse(stack).data;
   if (configuration === undefined) return undefined;
   return {

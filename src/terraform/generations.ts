@@ -3,14 +3,7 @@ import { environmentOf } from '../environment/index.js';
 import type { CommandIO } from '../lib/index.js';
 import { stockMachines } from '../platforms/index.js';
 import type { RunOptions } from '../schema/index.js';
-
-const change = z.object({
-  address: z.string(),
-  type: z.string(),
-  deposed: z.string().optional(),
-  change: z.object({ actions: z.array(z.string()), before: z.unknown() }),
-});
-const plan = z.object({ resource_changes: z.array(change).default([]), resource_drift: z.array(change).default([]) });
+import { changesIn, driftIn } from './plan-changes.js';
 
 const generation = z.object({
   id: z.string(),
@@ -26,7 +19,7 @@ const generation = z.object({
  * @param json - the plan as JSON
  */
 export function generationsIn(json: unknown) {
-  return (plan.safeParse(json).data?.resource_changes ?? []).flatMap(({ address, type, deposed, change }) => {
+  return changesIn(json).flatMap(({ address, type, deposed, change }) => {
     const known = type === 'quorate_generation' && deposed === undefined && generation.safeParse(change.before).data;
     return known ? [{ ...known, address, resources: known.resources ?? [] }] : [];
   });
@@ -37,7 +30,7 @@ export function generationsIn(json: unknown) {
  * A server that is only missing from the state proves nothing (law 9).
  */
 export function deletedServersIn(json: unknown): ReturnType<typeof generationsIn> {
-  const deleted = (plan.safeParse(json).data?.resource_drift ?? [])
+  const deleted = driftIn(json)
     .filter(({ deposed, change }) => deposed === undefined && change.actions.join() === 'delete')
     .map(({ address }) => address);
   return generationsIn(json).filter(({ resources: [server] }) => server !== undefined && deleted.includes(server));

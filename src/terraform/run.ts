@@ -10,8 +10,8 @@ import { EXEC_ENVIRONMENT, isBefore, maskShapes, QuorateError, STACK_UNLOCK } fr
 import { stateErrorIn, stateWrapper } from './shared-state.js';
 
 /** Name or path of the binary, as cdktf reads it: Terraform or OpenTofu. */
-export function terraformBinary(): string {
-  return process.env['TERRAFORM_BINARY_NAME'] || 'terraform';
+export function terraformBinary(env = process.env): string {
+  return env['TERRAFORM_BINARY_NAME'] || 'terraform';
 }
 
 interface TerraformRun {
@@ -24,11 +24,11 @@ interface TerraformRun {
   readonly stateError: string | null;
 }
 
-interface TerraformOptions {
+export interface TerraformOptions {
   /** Directory of the stack. */
   readonly dir: string;
-  /** Variables beside those of this process. @default none */
-  readonly env?: Readonly<Record<string, string>>;
+  /** All its variables, which also select the binary. @default those of this process */
+  readonly env?: NodeJS.ProcessEnv;
   /** Receives the id of its process at once. @default none */
   readonly onStart?: (pid: number) => void;
   /** Receives every line as soon as it is printed. @default none */
@@ -45,16 +45,17 @@ interface TerraformOptions {
  * @throws QuorateError `QRT-TERRAFORM` when it cannot be started
  */
 export async function runTerraform(args: readonly string[], options: TerraformOptions): Promise<TerraformRun> {
+  const { env = process.env } = options;
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-terraform-'));
   const file = join(scratch, 'output');
   const output = openSync(file, 'a', 0o600);
   let interrupted = false;
   try {
     const wrapper = stateWrapper(options.dir);
-    const [program = '', ...words] = [...wrapper, terraformBinary(), ...args];
+    const [program = '', ...words] = [...wrapper, terraformBinary(env), ...args];
     const child = spawn(program, words, {
       cwd: options.dir,
-      env: { ...process.env, ...unlockedStacks(), ...passwordAccess(), TF_IN_AUTOMATION: '1', ...options.env },
+      env: { ...env, ...unlockedStacks(env), ...passwordAccess(), TF_IN_AUTOMATION: '1' },
       stdio: ['ignore', output, output],
       detached: true,
     });
@@ -68,7 +69,7 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
     const tail = options.onLine && new FileTail(file, options.onLine);
     try {
       const code = await new Promise<number | null>((resolve, reject) => {
-        child.once('error', (error) => reject(cannotStart(terraformBinary(), error)));
+        child.once('error', (error) => reject(cannotStart(terraformBinary(env), error)));
         child.once('exit', resolve);
       });
       tail?.close();
@@ -86,8 +87,8 @@ export async function runTerraform(args: readonly string[], options: TerraformOp
 }
 
 /** Under `quorate exec`, lets Terraform plan the configuration stacks of that environment. */
-function unlockedStacks(): Record<string, string> {
-  const name = process.env[EXEC_ENVIRONMENT];
+function unlockedStacks(env: NodeJS.ProcessEnv): Record<string, string> {
+  const name = env[EXEC_ENVIRONMENT];
   return name ? { [STACK_UNLOCK]: name } : {};
 }
 
@@ -105,15 +106,12 @@ function cannotStart(program: string, error: Error): QuorateError {
  * @param dir - initialised directory of the stack, where the providers are
  * @throws QuorateError `QRT-REVIEW-PLAN` when Terraform cannot show it, `QRT-TERRAFORM` when it cannot be started
  */
-export async function showPlan(
-  path: string,
-  dir: string,
-  program = terraformBinary(),
-  env: TerraformOptions['env'] = {},
-): Promise<string> {
+export async function showPlan(path: string, dir: string, env = process.env): Promise<string> {
+  const program = terraformBinary(env);
   const shown = await execa(program, ['show', '-json', '-no-color', path], {
     cwd: dir,
     env,
+    extendEnv: false,
     reject: false,
     stdin: 'ignore',
     maxBuffer: 520 * 1024 * 1024,

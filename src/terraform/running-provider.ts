@@ -32,7 +32,11 @@ export class RunningProvider {
   /** Terraform gets them too, in case it starts a provider itself. */
   #options: Readonly<Record<string, string>>;
 
-  constructor(options?: RunOptions) {
+  /** @param env the variables that it starts with */
+  constructor(
+    options?: RunOptions,
+    readonly env = process.env,
+  ) {
     this.#options = runVariables(options);
   }
 
@@ -44,12 +48,13 @@ export class RunningProvider {
 
   /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */
   start(dir: string): void {
-    const version = process.env[REATTACH] === undefined ? versionIn(dir) : null;
+    const version = this.env[REATTACH] === undefined ? versionIn(dir) : null;
     const script = version === null ? null : mirroredScript(dir, version);
     const of = script !== null && existsSync(script) ? `${script} ${statSync(dir).ino}` : undefined;
     if (of === this.#running?.of) return;
     void this.end();
-    if (of !== undefined && script !== null) this.#running = { of, script, ...launch(script, dir, this.#options) };
+    if (of === undefined || script === null) return;
+    this.#running = { of, script, ...launch(script, dir, { ...this.env, ...this.#options }) };
   }
 
   /**
@@ -58,7 +63,7 @@ export class RunningProvider {
    * @param env further variables of the provider
    */
   async startScript(script: string, env: NodeJS.ProcessEnv): Promise<Readonly<Record<string, string>>> {
-    this.#running = { of: script, script, ...launch(script, dirname(script), env) };
+    this.#running = { of: script, script, ...launch(script, dirname(script), { ...this.env, ...env }) };
     if ((await this.#running.socket) === null) throw new Error(`the provider ${script} did not start`);
     return await this.#reattach();
   }
@@ -110,8 +115,8 @@ export class RunningProvider {
 }
 
 /** Whether `terraform init` has run here, and for this version of the provider: a plan with a running one cannot tell. */
-export function wasInitialized(dir: string): boolean {
-  const data = resolve(dir, process.env['TF_DATA_DIR'] || '.terraform');
+export function wasInitialized(dir: string, env: NodeJS.ProcessEnv): boolean {
+  const data = resolve(dir, env['TF_DATA_DIR'] || '.terraform');
   const version = versionIn(dir);
   return existsSync(version === null ? data : join(data, 'providers', PROVIDER.source, version));
 }
@@ -128,7 +133,7 @@ function versionIn(dir: string): string | null {
 function launch(script: string, dir: string, env: NodeJS.ProcessEnv): Omit<Running, 'of' | 'script'> {
   const child = spawn(process.execPath, [script], {
     cwd: dir,
-    env: { ...process.env, ...passwordAccess(), ...env, [SERVES_PROCESS]: String(process.pid) },
+    env: { ...env, ...passwordAccess(), [SERVES_PROCESS]: String(process.pid) },
     stdio: ['pipe', 'pipe', 'ignore'],
     // Ctrl-C reaches it through Terraform.
     detached: true,

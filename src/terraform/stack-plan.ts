@@ -11,12 +11,12 @@ import {
 import type { StoredObject } from '../platforms/index.js';
 import { isRefusal, type PlanError, parseJson, planMaskOf } from '../review/index.js';
 import { environmentName, hasCode, plannedEnvironment, type RunOptions } from '../schema/index.js';
-import { chooseTerraform } from './choose-binary.js';
+import { chooseTerraform, withChosenTerraform } from './choose-binary.js';
 import { ownErrors, ownWarnings, planErrors } from './diagnostics.js';
 import { withHeartbeat } from './heartbeat.js';
 import { toBeReviewed } from './large-plan.js';
 import { privateDir } from './private-directory.js';
-import { assertTerraform, planningFailed, runTerraform, showPlan, terraformBinary, terraformVersion } from './run.js';
+import { assertTerraform, planningFailed, runTerraform, showPlan, terraformVersion } from './run.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
 import { hasStacks, type SynthesisedStack, stackDir, synthesise } from './synthesis.js';
 import { keepWhole, taintedIn, wayOut } from './tainted.js';
@@ -30,6 +30,8 @@ export interface StackPlan {
   readonly file: string;
   /** Directory in which it can be applied. */
   readonly dir: string;
+  /** The variables that it was made with, and is applied with. They may hold a token. */
+  readonly env: NodeJS.ProcessEnv;
   /** The synthesized configuration. */
   readonly configurationFile: string;
   /** Whether Terraform refreshed the state; false when `TF_CLI_ARGS` or `TF_CLI_ARGS_plan` switched that off. */
@@ -51,6 +53,8 @@ export interface PlanOptions extends VariableOptions {
   /** Directory that the command was called in. */
   readonly cwd: string;
   readonly note: (text: string) => void;
+  /** All variables of the project's program, Terraform and the provider. @default those of this process */
+  readonly env?: NodeJS.ProcessEnv;
   /** For the constructs and the provider, also during the apply. @default those of this process */
   readonly run?: RunOptions;
   /** Whether to plan the destruction of everything in the stack. @default false */
@@ -84,7 +88,7 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
   const isKnown = hasStacks(cwd) && environmentName.safeParse(environment).success;
   const paths = isKnown ? environmentPaths(findProjectDir(cwd), originalName(cwd, environment)) : undefined;
   if (paths) await awaitOrphanedApply(paths, environment, options.note);
-  const plan = await withProvider(run, (provider) => {
+  const plan = await withProvider(options, (provider) => {
     startEarly(provider, cwd, name);
     return planProject(name, options, provider);
   });
@@ -97,17 +101,17 @@ export async function planStack(name: string, options: PlanOptions): Promise<Sta
  * @throws QuorateError `QRT-REVIEW-PLAN` when there is no plan afterwards
  */
 export function planIn(stack: SynthesisedStack, options: Partial<PlanOptions> = {}): Promise<StackPlan> {
-  return withProvider(options.run, (provider) => planDir(stack, options, provider));
+  return withProvider(options, (provider) => planDir(stack, options, provider));
 }
 
 /** A plan whose `dispose` leaves the provider running. */
 type Planned = Omit<StackPlan, 'provider'>;
 
 async function withProvider(
-  run: RunOptions | undefined,
+  { run, env }: Partial<PlanOptions>,
   plan: (provider: RunningProvider) => Promise<Planned>,
 ): Promise<StackPlan> {
-  const provider = new RunningProvider(run);
+  const provider = new RunningProvider(run, withChosenTerraform(env));
   try {
     const planned = await plan(provider);
     const dispose = () => {
@@ -162,9 +166,9 @@ async function planDir(
   const { destroy = false, replace = [], targets = [], isWhole, note, cwd = dir } = options;
   const variables = variableArguments(variableFilesOf(findProjectDir(cwd), options.varFile, cwd), options.var);
   provider.start(dir);
-  const skipsInit = wasInitialized(dir) && !concernsInit(process.env);
-  if (!skipsInit) await initialize(stack);
-  const env = await provider.variables(dir);
+  const skipsInit = wasInitialized(dir, provider.env) && !concernsInit(provider.env);
+  if (!skipsInit) await initialize(stack, provider.env);
+  const env = { ...provider.env, ...(await provider.variables(dir)) };
   const { path: own, remove: dispose } = privateDir('plan');
   try {
     closePlan(join(dir, 'plan'));
@@ -178,21 +182,23 @@ async function planDir(
     let planned = await runTerraform(args, { dir, env });
     // Terraform itself notices that providers, modules or the backend have changed.
     if (skipsInit && !planned.succeeded && !planned.interrupted && ASKS_FOR_INIT.test(planned.output)) {
-      await initialize(stack);
+      await initialize(stack, provider.env);
       planned = await runTerraform(args, { dir, env });
     }
     if (planned.stateError) throw planningFailed(`planning ${stack.name} failed`, planned.stateError);
     // The signal may have come too late to stop Terraform. No apply may follow it.
     if (planned.interrupted && planned.succeeded) throw interrupted(stack.name);
-    const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output);
-    if (isWhole && (await keepWhole(stack, halfMade, isWhole))) {
+    const halfMade = planned.succeeded || destroy ? [] : await taintedIn(stack, planned.output, provider.env);
+    if (isWhole && (await keepWhole({ dir, env: provider.env }, halfMade, isWhole))) {
       note?.(
         `kept, because they are complete although their creation failed: ${halfMade.map(({ address }) => address).join(', ')}`,
       );
       planned = await runTerraform(args, { dir, env });
     }
     const said =
-      halfMade.length === 0 ? (ownErrors(planned.output) ?? planned.output) : `${planned.output}\n${wayOut(halfMade)}`;
+      halfMade.length === 0
+        ? (ownErrors(planned.output) ?? planned.output)
+        : `${planned.output}\n${wayOut(halfMade, env)}`;
     const fix = STATE_LOCKED.test(said) ? lockedFix(stack.name) : undefined;
     const failure = planned.succeeded ? null : planningFailed(`planning ${stack.name} failed`, said, fix);
     const errors = failure ? planErrors(planned.output) : [];
@@ -201,15 +207,16 @@ async function planDir(
     if (failure && (planned.interrupted || (isMissing && !(errors.length > 0 && errors.every(isRefusal)))))
       throw failure;
     closePlan(file);
-    const json = isMissing ? NO_PLAN : parseJson(toBeReviewed(await showPlan(file, dir, terraformBinary(), env)));
+    const json = isMissing ? NO_PLAN : parseJson(toBeReviewed(await showPlan(file, dir, env)));
     if (planned.succeeded && !destroy)
       for (const text of ownWarnings(planned.output)) note?.(planMaskOf(json).message(text));
     return {
       json,
       file,
       dir,
+      env: provider.env,
       configurationFile,
-      refreshed: !skipsRefresh(process.env),
+      refreshed: !skipsRefresh(env),
       complaint: failure && planMaskOf(json).message(failure.message),
       errors,
       dispose,
@@ -242,11 +249,11 @@ function concernsInit(env: NodeJS.ProcessEnv): boolean {
 }
 
 /** Initializes the stack; upgrades providers whose constraint excludes the locked version, like `cdktf deploy`. */
-async function initialize({ name, dir }: SynthesisedStack): Promise<void> {
+async function initialize({ name, dir }: SynthesisedStack, env: NodeJS.ProcessEnv): Promise<void> {
   const args = ['init', '-input=false', '-no-color'];
-  let run = await runTerraform(args, { dir });
+  let run = await runTerraform(args, { dir, env });
   if (!run.succeeded && !run.interrupted && /\binit -upgrade\b/.test(run.output)) {
-    run = await runTerraform([...args, '-upgrade'], { dir });
+    run = await runTerraform([...args, '-upgrade'], { dir, env });
   }
   if (!run.succeeded) throw planningFailed(`initializing ${name} in ${dir} failed`, run.stateError ?? run.output);
   if (run.interrupted) throw interrupted(name);

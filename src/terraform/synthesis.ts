@@ -6,7 +6,7 @@ import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/i
 import { findProjectDir, originalName, stackName } from '../environment/index.js';
 import { ownFrames } from '../lib/index.js';
 import { environmentName, maskShapes, QuorateError, type RunOptions, reasonOf, runVariables } from '../schema/index.js';
-import { chooseTerraform } from './choose-binary.js';
+import { chooseTerraform, withChosenTerraform } from './choose-binary.js';
 import { privateDir } from './private-directory.js';
 
 /** A stack as it was just synthesized. */
@@ -85,7 +85,8 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
   const root = findProjectDir(cwd);
   const { app, context, terraformModules, ...project } = readProject(root, cwd);
   if (app === undefined) throw wrongProject(root, 'it has no "app", the command that synthesizes the stacks');
-  const { output = project.output, env = process.env } = options;
+  const { output = project.output } = options;
+  const env = withChosenTerraform(options.env);
   const made = join(root, output, 'manifest.json');
   const before = changeOf(made);
   // CDKTF creates only the last directory of the path.

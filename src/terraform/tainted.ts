@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import * as z from 'zod';
 import type { StoredObject } from '../platforms/index.js';
-import { runTerraform, terraformBinary } from './run.js';
+import { runTerraform, type TerraformOptions, terraformBinary } from './run.js';
 import { stateWrapper } from './shared-state.js';
 import type { SynthesisedStack } from './synthesis.js';
 
@@ -47,11 +47,15 @@ export function forbiddenIn(output: string): readonly string[] {
  *
  * @param output of Terraform
  */
-export async function taintedIn(stack: SynthesisedStack, output: string): Promise<readonly HalfMade[]> {
+export async function taintedIn(
+  stack: SynthesisedStack,
+  output: string,
+  env = process.env,
+): Promise<readonly HalfMade[]> {
   const forbidden = forbiddenIn(output);
   if (forbidden.length === 0) return [];
-  const [program, ...words] = [...stateWrapper(stack.dir), terraformBinary(), 'state', 'pull'];
-  const pulled = await execa(program, words, { cwd: stack.dir, reject: false, stdin: 'ignore' });
+  const [program, ...words] = [...stateWrapper(stack.dir), terraformBinary(env), 'state', 'pull'];
+  const pulled = await execa(program, words, { cwd: stack.dir, env, extendEnv: false, reject: false, stdin: 'ignore' });
   if (pulled.exitCode !== 0) return [];
   const { provider } = configuration.parse(JSON.parse(readFileSync(stack.configurationFile, 'utf8')));
   const all = state.parse(JSON.parse(pulled.stdout)).resources.flatMap(({ module, type, name, instances }) =>
@@ -69,8 +73,8 @@ export async function taintedIn(stack: SynthesisedStack, output: string): Promis
 }
 
 /** The way out, for people who want to do it manually. */
-export function wayOut(found: readonly HalfMade[]): string {
-  const commands = found.map(({ address }) => `  ${terraformBinary()} untaint '${address}'`);
+export function wayOut(found: readonly HalfMade[], env: NodeJS.ProcessEnv): string {
+  const commands = found.map(({ address }) => `  ${terraformBinary(env)} untaint '${address}'`);
   return `Their creation failed half way, so Terraform would replace them. \`quorate deploy\` keeps those that are complete. To do that manually, in the directory of the stack:\n${commands.join('\n')}`;
 }
 
@@ -80,7 +84,7 @@ export function wayOut(found: readonly HalfMade[]): string {
  * @returns whether all are kept now
  */
 export async function keepWhole(
-  stack: SynthesisedStack,
+  stack: TerraformOptions,
   found: readonly HalfMade[],
   isWhole: (object: StoredObject) => Promise<boolean>,
 ): Promise<boolean> {

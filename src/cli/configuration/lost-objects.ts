@@ -1,12 +1,12 @@
 // A configuration stack whose state is lost or outdated takes its objects back, before its changes are reviewed.
-import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { planMaskOf } from '../../review/index.js';
 import { ADMINISTRATORS, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { addressOf, addToState, type StateObject } from '../../terraform/add-to-state.js';
-import { configurationStackOf } from '../../terraform/configuration-stacks.js';
+import { configurationStackIn } from '../../terraform/configuration-stacks.js';
+import { changesIn } from '../../terraform/plan-changes.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { configurationProblem } from '../deploy/configuration-check.js';
 import { compareWithCluster, hasOwnConnection, newPoliciesIn, providersClient } from '../deploy/new-policies.js';
@@ -23,9 +23,6 @@ const resource = z.object({
 });
 const planned = z.object({
   planned_values: z.object({ root_module: z.object({ resources: z.array(resource).default([]) }).optional() }),
-  resource_changes: z
-    .array(z.object({ address: z.string(), change: z.object({ actions: z.array(z.string()) }) }))
-    .default([]),
 });
 
 /** Objects that exist in the cluster, and not in the stack's state. */
@@ -47,10 +44,10 @@ type Context = Pick<CommandIO, 'cwd' | 'env' | 'note'>;
  * @throws QuorateError `QRT-POLICY-UNREADABLE`
  */
 export async function findLostObjects(io: Context, plan: StackPlan, approval: Approval): Promise<LostObjects | null> {
-  const stack = configurationStackOf(JSON.parse(readFileSync(plan.configurationFile, 'utf8')));
+  const stack = configurationStackIn(plan);
   if (stack?.environment === undefined || plan.complaint !== null || hasOwnConnection(plan.json)) return null;
-  const { planned_values, resource_changes } = planned.parse(plan.json);
-  const actions = new Map(resource_changes.map(({ address, change }) => [address, change.actions.join()]));
+  const { planned_values } = planned.parse(plan.json);
+  const actions = new Map(changesIn(plan.json).map(({ address, change }) => [address, change.actions.join()]));
   const resources = planned_values.root_module?.resources.filter(({ type }) => type.startsWith('vault_')) ?? [];
   const provider = resources[0]?.provider_name;
   if (provider === undefined) return null;
@@ -90,7 +87,7 @@ export async function findLostObjects(io: Context, plan: StackPlan, approval: Ap
       : []),
     ...unknown.map(line),
   ].join('\n');
-  return { text, import: () => addToState(plan.dir, provider, objects) };
+  return { text, import: () => addToState(plan, provider, objects) };
 }
 
 function searchFailed(cause: unknown): QuorateError {

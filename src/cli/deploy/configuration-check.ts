@@ -1,6 +1,4 @@
 // What a configuration stack must not do to a cluster unasked.
-import { readFileSync } from 'node:fs';
-import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { isAdopted, SealedStore } from '../../custody/index.js';
 import { environmentOf } from '../../environment/index.js';
@@ -8,7 +6,8 @@ import type { CommandIO } from '../../lib/index.js';
 import { planMaskOf } from '../../review/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { isDenied } from '../../state/index.js';
-import { configurationStackOf } from '../../terraform/configuration-stacks.js';
+import { configurationStackIn } from '../../terraform/configuration-stacks.js';
+import { driftIn } from '../../terraform/plan-changes.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
 import { type ComparedPolicy, compareWithCluster, newPoliciesIn } from './new-policies.js';
 
@@ -16,8 +15,6 @@ const GUIDE = 'node_modules/quorate/docs/guides/secrets-and-logins.md#existing-p
 
 /** Every release's `stacks/configuration.ts` creates these with the samples, and only then. */
 const SAMPLES = ['vault_policy.app-secrets', 'vault_policy.app-certificates'];
-
-const priorState = z.object({ resource_drift: z.array(z.object({ address: z.string() })).default([]) });
 
 type Context = Pick<CommandIO, 'cwd' | 'env'>;
 
@@ -31,7 +28,7 @@ export async function configurationProblem(
   io: Context,
   { json, configurationFile }: Pick<StackPlan, 'json' | 'configurationFile'>,
 ): Promise<QuorateError | null> {
-  const stack = configurationStackOf(JSON.parse(readFileSync(configurationFile, 'utf8')));
+  const stack = configurationStackIn({ configurationFile });
   if (stack?.environment === undefined) return null;
   const mask = planMaskOf(json);
   const { policies, unknown } = newPoliciesIn(json);
@@ -46,7 +43,7 @@ export async function configurationProblem(
 
 /** A restored cluster that had the samples still has their policies, or has them in the stack's state. */
 function addsSamples(policies: readonly ComparedPolicy[], json: unknown): boolean {
-  const drifted = priorState.parse(json).resource_drift.map(({ address }) => address);
+  const drifted = driftIn(json).map(({ address }) => address);
   const added = policies.filter(({ address, existing }) => existing !== 'same' && !drifted.includes(address));
   return SAMPLES.every((sample) => added.some(({ address }) => address === sample));
 }

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { findProjectDir } from '../../environment/index.js';
-import { interruptible } from '../../lib/index.js';
+import { type CommandIO, interruptible } from '../../lib/index.js';
 import { QuorateError } from '../../schema/index.js';
-import { configurationStackOf, configurationStacks } from '../../terraform/configuration-stacks.js';
+import { configurationStackIn, configurationStacks } from '../../terraform/configuration-stacks.js';
 import { showPlan } from '../../terraform/run.js';
 import type { PlanOptions } from '../../terraform/stack-plan.js';
 import { type SynthesisedStack, stackDir, synthesise } from '../../terraform/synthesis.js';
@@ -70,35 +70,30 @@ function valuesOf(option: string, args: readonly string[]): string[] {
 export async function checkDirectApply(context: Context, words: readonly string[]): Promise<void> {
   const apply = directApplyOf(words);
   if (apply === null) return;
-  const before = process.env;
-  process.env = { ...context.env, ...('terraform' in apply && { TERRAFORM_BINARY_NAME: apply.terraform }) };
+  const env = 'terraform' in apply ? { ...context.env, TERRAFORM_BINARY_NAME: apply.terraform } : context.env;
   await interruptible(async (signal) => {
-    try {
-      for (const stack of await stacksOf(context, apply)) await checkStack(context, stack, apply);
-    } finally {
-      process.env = before;
-    }
+    for (const stack of await stacksOf(context, apply)) await checkStack({ ...context.io, env }, stack, apply);
     signal.throwIfAborted();
   });
 }
 
-async function stacksOf({ io, name }: Context, apply: DirectApply): Promise<readonly SynthesisedStack[]> {
+async function stacksOf({ io, name, env }: Context, apply: DirectApply): Promise<readonly SynthesisedStack[]> {
   const stackIn = (dir: string) => {
     const configurationFile = join(dir, 'cdk.tf.json');
     if (!existsSync(configurationFile)) return [];
-    const stack = configurationStackOf(JSON.parse(readFileSync(configurationFile, 'utf8')));
+    const stack = configurationStackIn({ configurationFile });
     return stack?.environment === name ? [{ name: stack.name, dir, configurationFile }] : [];
   };
   if ('terraform' in apply) return stackIn(resolve(io.cwd, apply.dir));
   // `cdktf` prints the same notes again.
-  await synthesise(io.cwd, name, { note: () => undefined });
+  await synthesise(io.cwd, name, { env, note: () => undefined });
   const root = findProjectDir(io.cwd);
   return configurationStacks(root)
     .filter((stack) => apply.stacks.some((word) => word === stack.name || GLOB.test(word)))
     .flatMap((stack) => stackIn(stackDir(root, stack.name)));
 }
 
-async function checkStack({ io, env }: Context, stack: SynthesisedStack, apply: DirectApply): Promise<void> {
+async function checkStack(io: CommandIO, stack: SynthesisedStack, apply: DirectApply): Promise<void> {
   io.note(`checking the mounts and policies of ${stack.name} …`);
   // Loaded only now: most commands under `exec` are clients, which should start at once.
   const { planIn } = await import('../../terraform/stack-plan.js');
@@ -106,12 +101,12 @@ async function checkStack({ io, env }: Context, stack: SynthesisedStack, apply: 
   const { mountDeletionIn } = await import('./mount-deletion.js');
   const saved =
     'terraform' in apply ? apply.operands.map((word) => resolve(stack.dir, word)).findLast(isPlanFile) : null;
-  const deletion = saved && mountDeletionIn(JSON.parse(await showPlan(saved, stack.dir)));
+  const deletion = saved && mountDeletionIn(JSON.parse(await showPlan(saved, stack.dir, io.env)));
   if (deletion) throw deletion;
   // Terraform looks for variable files in the stack's directory.
-  const plan = await planIn(stack, { ...apply.planning, cwd: 'terraform' in apply ? stack.dir : io.cwd });
+  const plan = await planIn(stack, { ...apply.planning, env: io.env, cwd: 'terraform' in apply ? stack.dir : io.cwd });
   try {
-    const problem = mountDeletionIn(plan.json) ?? (await configurationProblem({ ...io, env }, plan));
+    const problem = mountDeletionIn(plan.json) ?? (await configurationProblem(io, plan));
     if (problem) throw problem;
     if (plan.complaint !== null)
       throw new QuorateError('QRT-REVIEW-PLAN', plan.complaint, 'The command was not run. Fix the error above.');

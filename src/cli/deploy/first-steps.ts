@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
-import * as z from 'zod';
+import { relative } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { findProjectDir, sharedStateOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { unnamedServers } from '../../operations/status/endpoint.js';
+import { readStack } from '../../operations/store/stack.js';
 import { PORTS, REHEARSAL_SUFFIX } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
@@ -12,10 +11,6 @@ import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
 import { bootstrapRecipe, holdingOf, rootTokenRecipe } from '../keys/recipes.js';
 import { manualDirOf } from '../manual.js';
-
-const configuration = z.object({
-  terraform: z.object({ backend: z.record(z.string(), z.object({ path: z.string().optional() })) }),
-});
 
 /** What an operator needs after the first successful deploy: a login, and a list of what to back up. */
 export async function firstSteps(
@@ -44,7 +39,8 @@ export async function firstSteps(
   if (name.endsWith(REHEARSAL_SUFFIX)) return login;
   // The set-up of an operations host ends with its own list.
   if (hasSetUp) return [...clientAddresses(spec), ...login];
-  const stateFile = stateFileOf(plan);
+  const { state: backend } = readStack({ ...plan, name });
+  const stateFile = typeof backend === 'object' ? backend.file : undefined;
   const state = stateFile ?? sharedStateOf(environment.name, environment.paths)?.location ?? "in the stack's backend";
   const isLocal = environment.store instanceof DiskStore;
   const backups = [
@@ -82,12 +78,4 @@ function sharing(name: string, what: string): readonly string[] {
     `\nThe ${what} of ${name} exists only on this workstation. Share it (node_modules/quorate/docs/guides/team.md):`,
     `  npx quorate store move ${name} --ssh HOST:/PATH    # or --bucket BUCKET --state-bucket BUCKET`,
   ];
-}
-
-/** The file of a local state. */
-function stateFileOf({ dir, configurationFile }: Pick<StackPlan, 'dir' | 'configurationFile'>) {
-  const text = configurationFile.endsWith('.json') ? readFileSync(configurationFile, 'utf8') : '{}';
-  const backends = configuration.safeParse(JSON.parse(text)).data?.terraform.backend;
-  const file = backends?.['local']?.path;
-  return file === undefined ? undefined : resolve(dir, file);
 }

@@ -1,19 +1,11 @@
 // Disabling a secrets engine deletes its data, so an approval alone is never enough for that.
-import * as z from 'zod';
 import { planMaskOf, type Review } from '../../review/index.js';
 import { holdsMounts, QuorateError } from '../../schema/index.js';
-
-const plan = z.object({
-  resource_changes: z
-    .array(z.object({ address: z.string(), type: z.string(), change: z.object({ actions: z.array(z.string()) }) }))
-    .default([]),
-});
+import { changesIn } from '../../terraform/plan-changes.js';
 
 /** `QRT-MOUNT-DELETED` if this plan deletes a mount; for an apply that has no review. */
 export function mountDeletionIn(json: unknown): QuorateError | null {
-  const deleted = plan
-    .parse(json)
-    .resource_changes.filter(({ type, change }) => holdsMounts(type) && change.actions.includes('delete'));
+  const deleted = changesIn(json).filter(({ type, change }) => holdsMounts(type) && change.actions.includes('delete'));
   return refusalOf(deleted.map(({ address }) => planMaskOf(json).name(address)));
 }
 

@@ -1,6 +1,5 @@
 // What a deploy or a destroy was asked to do, checked before anything is planned.
 import { readFileSync } from 'node:fs';
-import { originalName } from '../../environment/index.js';
 import { type CommandIO, isCi } from '../../lib/index.js';
 import { isReviewJson, parseJson, projectsOf, type Review, toReview } from '../../review/index.js';
 import { plannedEnvironment, QuorateError, type RunOptions, reasonOf, runOptions } from '../../schema/index.js';
@@ -13,7 +12,6 @@ export interface DeployOptions extends VariableOptions {
   readonly post?: 'github';
   readonly json: boolean;
   readonly details: boolean;
-  readonly destroy?: boolean;
   readonly local?: boolean;
   readonly rebuildState?: boolean;
   readonly allowOlder?: boolean;
@@ -29,39 +27,29 @@ export interface DeployRequest {
   /** Differs from the stack's name with `--local`. */
   readonly environment: string;
   readonly options: DeployOptions;
-  readonly run: RunOptions;
+  /** Whether it is about the stack's local copy. */
+  readonly rehearsal: boolean;
   /** The review of `--approved`. */
   readonly approved: Review | null;
   /** Whether the operator confirms on the terminal. */
   readonly asks: boolean;
 }
 
-/** @throws QuorateError `QRT-CONFIRM`, `QRT-REVIEW-INPUT` or `QRT-REVIEW-FILE` */
+/** @throws QuorateError `QRT-REVIEW-INPUT` or `QRT-REVIEW-FILE` */
 export function readRequest(io: CommandIO, stack: string, options: DeployOptions): DeployRequest {
   const approved = options.approved === undefined ? null : readApproved(options.approved, stack);
   // The output of `deploy | tee` is no terminal, but a person is there. Some CI systems have a terminal, and nobody.
   const hasOperator = (io.interactive || process.stdin.isTTY === true) && !isCi(io);
   const asks = !options.autoApprove && (approved === null || hasOperator);
-  if (asks && approved === null && (options.json || !io.interactive)) {
-    throw new QuorateError(
-      'QRT-CONFIRM',
-      `${options.destroy ? 'destroying' : 'a deploy of'} ${stack} has to be confirmed, and there is no terminal to ask on`,
-      options.destroy
-        ? 'Add --auto-approve.'
-        : 'Add --auto-approve, or --approved FILE to apply a review that was approved.',
-    );
-  }
   const rehearsal = options.local || runOptions(process.env).rehearsal;
   const environment = plannedEnvironment(stack, process.env, { rehearsal });
-  const run: RunOptions = {
-    ...options.run,
-    rehearsal,
-    deploying: !options.destroy,
-    destroying: options.destroy === true,
-    ...(options.rebuildState && { rebuildState: originalName(io.cwd, environment) }),
-    ...(options.allowOlder && { allowOlder: originalName(io.cwd, environment) }),
-  };
-  return { io, stack, environment, options, run, approved, asks };
+  return { io, stack, environment, options, rehearsal, approved, asks };
+}
+
+/** @throws QuorateError `QRT-CONFIRM` when the operator has to be asked, and cannot be */
+export function assertConfirmable({ io, options, approved, asks }: DeployRequest, what: string, fix: string): void {
+  if (!asks || approved !== null || (io.interactive && !options.json)) return;
+  throw new QuorateError('QRT-CONFIRM', `${what} has to be confirmed, and there is no terminal to ask on`, fix);
 }
 
 /**

@@ -1,5 +1,4 @@
 // The end of a deploy whose stack has an operations host.
-import * as z from 'zod';
 import { environmentOf, findProjectDir, locationsOf } from '../../environment/index.js';
 import { type CommandIO, interruptible, isCi } from '../../lib/index.js';
 import { readRecovery } from '../../operations/backup/recovery.js';
@@ -12,9 +11,7 @@ import type { StackPlan } from '../../terraform/stack-plan.js';
 import { deployed } from '../day-two.js';
 import { holdingOf } from '../keys/recipes.js';
 import { exportForHandOut } from '../unseal/write-shares.js';
-
-const resources = z.array(z.object({ type: z.string(), change: z.object({ after: z.unknown() }) }));
-const planned = z.object({ resource_changes: resources.default([]) });
+import { plannedService } from './planned-resources.js';
 
 /**
  * The planned service, if the store is not on its host yet.
@@ -22,9 +19,7 @@ const planned = z.object({ resource_changes: resources.default([]) });
  * @throws QuorateError `QRT-SET-UP` if this deploy could not move it
  */
 export function unfinishedService(io: CommandIO, plan: StackPlan): Service | null {
-  const change = planned.parse(plan.json).resource_changes.find(({ type }) => type === 'quorate_service')?.change;
-  // Terraform has checked these attributes against the schema.
-  const service = change?.after as Service | null | undefined;
+  const service = plannedService(plan);
   if (!service) return null;
   const projectDir = findProjectDir(io.cwd);
   if (movedLocations(projectDir, service).isComplete)

@@ -5,13 +5,11 @@ import { localHost } from '../../operations/store/local-host.js';
 import { separationProblem } from '../../operations/store/separation.js';
 import { readStack } from '../../operations/store/stack.js';
 import { QuorateError } from '../../schema/index.js';
-import { isOnServer } from '../../state/index.js';
 import type { SynthesisedStack } from '../../terraform/synthesis.js';
 import { checkLocalKeys } from './local-keys.js';
 
 /**
- * Checks that the stack has not come to use the location of its store for a node or for snapshots. Earlier releases
- * allowed that of a bucket, so it is only a warning there.
+ * Checks that the stack has not come to use the location of its store for a node or for snapshots.
  *
  * @throws QuorateError `QRT-STORE-EXPOSED`, `QRT-KEYS-BESIDE-STATE`; `QRT-STORE-MOVED` after a revert of the move
  */
@@ -25,8 +23,7 @@ export async function checkSharedStore({ cwd, note }: CommandIO, stack: Synthesi
   await checkLocalKeys({ projectDir, name, uses }, await localHost(), note);
   if (store === undefined) return;
   const problem = await separationProblem({ name, projectDir, store, state }, uses);
-  if (problem && (isOnServer(store) || state !== undefined)) throw problem;
-  if (problem) note(`Warning: ${problem}`);
+  if (problem) throw problem;
 }
 
 /** Terraform itself would suggest migrating the state. */

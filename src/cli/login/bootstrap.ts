@@ -1,12 +1,12 @@
 // From key shares to named administrators. Terraform creates them; only their passwords are written here.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import * as z from 'zod';
 import { findProjectDir } from '../../environment/index.js';
 import { textOf } from '../../lib/index.js';
 import { ADMINISTRATORS, administratorNames, administratorsFile, onCode, QuorateError } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
+import { changesIn } from '../../terraform/plan-changes.js';
 import { planStack, type StackPlan } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
 import { findLostObjects } from '../configuration/lost-objects.js';
@@ -23,12 +23,6 @@ import { exportedToken } from './token-origin.js';
 const GUIDE = 'node_modules/quorate/docs/guides/administrators.md';
 /** The users depend on everything else that their logins need. */
 const USERS = `vault_generic_endpoint.${ADMINISTRATORS.resource}`;
-
-const planned = z.object({
-  resource_changes: z
-    .array(z.object({ address: z.string(), change: z.object({ actions: z.array(z.string()) }) }))
-    .default([]),
-});
 
 /**
  * Creates administrators, or gives them new passwords, and logs the first one in. Can be repeated.
@@ -106,25 +100,20 @@ async function addToList({ io, name }: Session, users: readonly string[]): Promi
 }
 
 /** Applies only the administrators. The rest of the stack waits for a reviewed deploy under a person's name. */
-async function deployUsers({ io, name, env }: Session, stack: string, users: readonly string[], root: string) {
+async function deployUsers(session: Session, stack: string, users: readonly string[], root: string) {
+  const io = { ...session.io, env: { ...session.env, VAULT_TOKEN: root } };
   io.note(`Deploying the administrators of ${stack}`);
-  const before = process.env;
-  process.env = { ...env, VAULT_TOKEN: root };
+  const plan = await planUsers(io, stack);
   try {
-    const plan = await planUsers({ ...io, env: process.env }, stack);
-    try {
-      const again = 'Correct the cause, and run the command again.';
-      if (plan.complaint !== null) throw failure(plan.complaint, again);
-      assertOnlyAdds(plan.json, name, users);
-      const problem = await configurationProblem({ ...io, env: process.env }, plan);
-      if (problem) throw problem;
-      const applied = await applyPlan(plan, new LinesView(io.note), () => undefined);
-      if (!applied.succeeded) throw failure(`${stack} failed:\n${applied.errors.join('\n') || applied.log}`, again);
-    } finally {
-      plan.dispose();
-    }
+    const again = 'Correct the cause, and run the command again.';
+    if (plan.complaint !== null) throw failure(plan.complaint, again);
+    assertOnlyAdds(plan.json, session.name, users);
+    const problem = await configurationProblem(io, plan);
+    if (problem) throw problem;
+    const applied = await applyPlan(plan, new LinesView(io.note), () => undefined);
+    if (!applied.succeeded) throw failure(`${stack} failed:\n${applied.errors.join('\n') || applied.log}`, again);
   } finally {
-    process.env = before;
+    plan.dispose();
   }
 }
 
@@ -143,7 +132,7 @@ async function planUsers(io: Session['io'], stack: string): Promise<StackPlan> {
 }
 
 function assertOnlyAdds(plan: unknown, name: string, users: readonly string[]): void {
-  const changes = planned.parse(plan).resource_changes;
+  const changes = changesIn(plan);
   const missing = users.find((user) => !changes.some(({ address }) => address === `${USERS}["${user}"]`));
   if (missing)
     throw failure(`the stack does not list ${missing}`, `Give it \`administrators: administratorsOf('${name}')\`.`);

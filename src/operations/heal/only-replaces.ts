@@ -3,23 +3,9 @@ import * as z from 'zod';
 import { CREATED_ROLES } from '../../platforms/resources/index.js';
 import { runsOn, UNFINISHED_DEPLOY } from '../../schema/index.js';
 import { generationsIn } from '../../terraform/generations.js';
+import { changesIn, type ResourceChange } from '../../terraform/plan-changes.js';
 
 const values = z.record(z.string(), z.unknown());
-const plan = z.object({
-  resource_changes: z
-    .array(
-      z.object({
-        address: z.string(),
-        mode: z.string().default('managed'),
-        type: z.string(),
-        index: z.union([z.string(), z.number()]).optional(),
-        /** Set for an object that was replaced by another one and is still there. */
-        deposed: z.string().optional(),
-        change: z.object({ actions: z.array(z.string()), before: values.nullable(), after: values.nullable() }),
-      }),
-    )
-    .default([]),
-});
 
 /** Resources that exist once per machine, with the slot as their key or attribute. */
 const PER_MACHINE = [...CREATED_ROLES]
@@ -44,9 +30,8 @@ export function otherChanges(json: unknown, slots: readonly string[]): readonly 
       [address, ...resources].map((one) => [one, slot] as const),
     ),
   );
-  return plan
-    .parse(json)
-    .resource_changes.filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
+  return changesIn(json)
+    .filter(({ mode, change }) => mode === 'managed' && !isNothing(change.actions))
     .flatMap(({ address, type, index, deposed, change }) => {
       if (SET_UP_RESOURCES.includes(type) && change.actions.join() === 'update') return [];
       const slot = PER_MACHINE.includes(type)
@@ -67,7 +52,7 @@ const SWITCHED_ON = [
   [{ enrolled: false }, { enrolled: true }],
 ] as const;
 
-function isSwitchedOn({ actions, before, after }: z.infer<typeof plan>['resource_changes'][number]['change']): boolean {
+function isSwitchedOn({ actions, before, after }: ResourceChange['change']): boolean {
   if (actions.join() !== 'update') return false;
   return SWITCHED_ON.some(
     ([off, on]) => isDeepStrictEqual({ ...before, ...off }, before) && isDeepStrictEqual({ ...before, ...on }, after),
@@ -83,7 +68,7 @@ function isSwitchedOn({ actions, before, after }: z.infer<typeof plan>['resource
 export function machineAddress(json: unknown, node: string): string | undefined {
   const generation = generationsIn(json).find(({ id }) => id === node);
   if (generation) return generation.address;
-  return plan.parse(json).resource_changes.find(({ type, change }) => {
+  return changesIn(json).find(({ type, change }) => {
     const id = change.before?.['id'];
     return CREATED_ROLES.get(type) === 'machine' && typeof id === 'string' && runsOn(node, id);
   })?.address;

@@ -103,7 +103,7 @@ async function applyAndPlan(before: Prepared, after: Prepared): Promise<Pick<Off
     const [types, file] = [join(scratch.path, 'stand-ins.json'), join(scratch.path, 'plan')];
     writeFileSync(types, JSON.stringify(standInTypes([before.stack, after.stack])));
     const reattach = await provider.startScript(join(assetsDir(), 'provider.mjs'), { [STAND_INS]: types });
-    const env = { ...defaultSettings(), CHECKPOINT_DISABLE: '1', ...reattach };
+    const env = { ...process.env, ...defaultSettings(), CHECKPOINT_DISABLE: '1', ...reattach };
     const failure = await run(before, ['apply', '-auto-approve'], env);
     const inBase = failure.map(({ summary, detail }) => ({
       summary: `the base cannot be deployed: ${summary}`,
@@ -114,7 +114,7 @@ async function applyAndPlan(before: Prepared, after: Prepared): Promise<Pick<Off
     writeFileSync(join(after.dir, STATE), readFileSync(join(before.dir, STATE)));
     const errors = await run(after, ['plan', `-out=${file}`], env);
     if (!existsSync(file)) return { plan: { ...EMPTY_PLAN, errored: true }, errors };
-    return { plan: toPlan(parseJson(await showPlan(file, after.dir, terraformBinary(), env))), errors };
+    return { plan: toPlan(parseJson(await showPlan(file, after.dir, env))), errors };
   } finally {
     await provider.end();
     scratch.remove();
@@ -128,7 +128,7 @@ function defaultSettings(): Record<string, string> {
 }
 
 /** Runs Terraform on the offline configuration alone, and returns its errors. */
-async function run({ dir, json, variables }: Prepared, args: readonly string[], env: Readonly<Record<string, string>>) {
+async function run({ dir, json, variables }: Prepared, args: readonly string[], env: NodeJS.ProcessEnv) {
   mkdirSync(dir, { recursive: true });
   for (const name of [...configurationFilesIn(dir), '.terraform.lock.hcl']) rmSync(join(dir, name), { force: true });
   writeFileSync(join(dir, CONFIGURATION_FILE), json);

@@ -128,12 +128,11 @@ export class OfflinePair implements Disposable {
 }
 
 /** Reviews Terraform's plan of a directory. */
-export async function reviewIn(dir: string, env: Record<string, string>, ...args: string[]): Promise<Review> {
+export async function reviewIn(dir: string, variables: Record<string, string>, ...args: string[]): Promise<Review> {
+  const env = { ...process.env, ...variables };
   rmSync(join(dir, 'plan'), { force: true });
   const { output } = await runTerraform(['plan', '-no-color', '-input=false', '-out=plan', ...args], { dir, env });
-  const json = await showPlan('plan', dir, undefined, env).catch((cause) =>
-    Promise.reject(new Error(output, { cause })),
-  );
+  const json = await showPlan('plan', dir, env).catch((cause) => Promise.reject(new Error(output, { cause })));
   return reviewPlan(toPlan(JSON.parse(json)), { environment: 'prod', errors: planErrors(output) });
 }
 

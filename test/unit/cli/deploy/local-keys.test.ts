@@ -42,6 +42,20 @@ test('a deploy checks a local store too', async () => {
   await expect(checkSharedStore({ ...processIO, cwd: dir }, stack)).rejects.toMatchObject(EXPOSED);
 });
 
+test('a deploy is refused when the snapshots would be copied to the bucket of the store', async () => {
+  const { projectDir: dir, write } = await project();
+  const stores = { prod: { bucket: 'acme', region: 'eu-west-1' } };
+  write('cdktf.json', JSON.stringify({ context: { quorate: { stores } } }));
+  const copyingTo = (bucket: string) => {
+    const cluster = { snapshots: { storage: { bucket } } };
+    write('stack.json', JSON.stringify({ resource: { quorate_cluster: { cluster } } }));
+    const stack = { name: 'prod', dir, configurationFile: join(dir, 'stack.json') };
+    return checkSharedStore({ ...processIO, cwd: dir }, stack);
+  };
+  await expect(copyingTo('acme')).rejects.toMatchObject(EXPOSED);
+  await expect(copyingTo('acme-snapshots')).resolves.toBeUndefined();
+});
+
 test('a first deploy is refused on a host of the cluster, found by host key, address or unit', async () => {
   const { check, write } = await project();
   for (const own of [OWN, { address: '192.0.2.1' }]) await expect(check([OTHER, own])).rejects.toMatchObject(EXPOSED);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { tell } from '../../../../src/cli/deploy/result.js';
+import { reportResult } from '../../../../src/cli/deploy/result.js';
+import type { Run } from '../../../../src/cli/deploy/runner.js';
 import type { Applied } from '../../../../src/terraform/apply.js';
 import { blueGreen } from '../../../support/review/clusters.js';
 import { reviewSynthetic } from '../../../support/review/review.js';
@@ -14,14 +15,15 @@ async function endOf(errors: readonly string[]): Promise<readonly string[]> {
   const succeeded = errors.length === 0;
   const problems = [...errors, WARNING];
   const applied: Applied = { succeeded, interrupted: false, problems, errors, log: '', outputs, seconds: 2 };
-  await tell({ cwd: '.', env: {}, interactive: false, print: show, note: show }, false, {
-    name: 'lab',
+  const run = {
+    io: { cwd: '.', env: {}, interactive: false, print: show, note: show },
+    stack: 'lab',
+    options: { json: false },
     review: reviewSynthetic(blueGreen()),
     result: succeeded ? 'applied' : 'failed',
-    isLab: false,
     applied,
-    outputs,
-  });
+  };
+  await reportResult.run(run as unknown as Run);
   return shown;
 }
 

@@ -1,0 +1,37 @@
+// What a plan shows of the stack's features.
+import * as z from 'zod';
+import type { CommandIO } from '../../lib/index.js';
+import type { Service } from '../../operations/set-up/service-layout.js';
+import { quorateCluster, quorateOperator, quorateService } from '../../schema/resources/index.js';
+import { changesIn } from '../../terraform/plan-changes.js';
+import type { StackPlan } from '../../terraform/stack-plan.js';
+
+type Plan = Pick<StackPlan, 'json'>;
+
+const ownCluster = z.object({ custody: quorateCluster.attributes.custody.type, standby_of: z.null() });
+
+/** Who gets the shares of the cluster that this plan creates; undefined when it creates none. */
+export function newCustodyOf({ json }: Plan) {
+  const created = changesIn(json).filter(({ type, change }) => type === quorateCluster.type && change.before === null);
+  return created.map(({ change }) => ownCluster.safeParse(change.after).data?.custody).find(Boolean);
+}
+
+/** Machines that do not run on this host need the operator's key. */
+export function createsLab(plan: Plan): boolean {
+  return newCustodyOf(plan)?.type === 'lab' && !changesIn(plan.json).some(({ type }) => type === quorateOperator.type);
+}
+
+/** The service on the operations host, unless the plan leaves none. */
+export function plannedService({ json }: Plan): Service | undefined {
+  const service = changesIn(json).find(({ type }) => type === quorateService.type);
+  // Terraform has checked these attributes against the schema.
+  return (service?.change.after ?? undefined) as Service | undefined;
+}
+
+/** Lists the people who get the shares of a new cluster. The review for a terminal is too short to show them. */
+export async function noteHolders({ note }: Pick<CommandIO, 'note'>, plan: Plan): Promise<void> {
+  const custody = newCustodyOf(plan);
+  if (custody?.type !== 'pgp') return;
+  const { describeHolders } = await import('../../cluster/index.js');
+  note(`\nThe shares go to ${describeHolders(custody)}.`);
+}
