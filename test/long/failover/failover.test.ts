@@ -69,7 +69,8 @@ describe.each(ENGINES)('a cluster of %s that another environment takes over', (e
   });
 
   test('is taken over with data, policies and keys when it is lost, even if the failover is killed', async () => {
-    await lab.quorate(['snapshot', 'take', lab.environment]);
+    const taken = await lab.quorate(['snapshot', 'take', lab.environment]);
+    expect(taken.exitCode, taken.text).toBe(0);
     await (await kv(here, lab.environment)).put('later', { value: 'written after the snapshot' });
     for (const { id } of (await lab.status()).nodes) await killMachine(here, id);
     const plan = await failover(lab.environment, other, '--plan');

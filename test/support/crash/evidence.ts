@@ -72,7 +72,9 @@ export class Evidence {
   json<T>(...below: string[]): T | undefined {
     try {
       return JSON.parse(readFileSync(path.join(this.lab.store, ...below), 'utf8')) as T;
-    } catch {
+    } catch (error) {
+      // A file that a crash has torn is a fault, unlike one that is not written yet.
+      if (error instanceof SyntaxError) throw error;
       return undefined;
     }
   }

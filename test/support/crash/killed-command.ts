@@ -61,6 +61,7 @@ export async function killAtEveryStep(
       killed.push(...outrun.filter(isNew).map(momentOf));
     }
     if (outcome.exitCode === undefined) {
+      expect(isSignalled, `the command died of a signal that this test did not send:\n${outcome.text}`).toBe(true);
       if (hasEnded) return { outcome: null, killed };
       continue;
     }

@@ -23,12 +23,8 @@ const OTHER_PROGRAMS =
 
 function texts(): { readonly file: string; readonly text: string }[] {
   const found = LOCATIONS.flatMap((dir) => {
-    try {
-      const names = readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' });
-      return names.filter((name) => TEXTS.test(name)).map((name) => path.join(dir, name));
-    } catch {
-      return [];
-    }
+    const names = readdirSync(path.join(ROOT, dir), { recursive: true, encoding: 'utf8' });
+    return names.filter((name) => TEXTS.test(name)).map((name) => path.join(dir, name));
   });
   return [...found, ...PAGES].map((file) => ({ file, text: readFileSync(path.join(ROOT, file), 'utf8') }));
 }

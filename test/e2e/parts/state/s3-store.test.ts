@@ -124,7 +124,7 @@ describe('an environment’s store in a bucket', () => {
       const trouble = new Trouble(server.url);
       const store = await open(await trouble.listen());
       trouble.mode = s3Error(500, 'InternalError');
-      await store.put('lock', body, { absent: true }).catch(() => undefined);
+      await expect(store.put('lock', body, { absent: true })).rejects.toMatchObject({ code: 'QRT-STORE' });
       expect(trouble.requests).toBe(1);
       await trouble.close();
     });
@@ -133,7 +133,7 @@ describe('an environment’s store in a bucket', () => {
       const trouble = new Trouble(server.url);
       const store = await open(await trouble.listen());
       trouble.mode = s3Error(500, 'InternalError');
-      await store.list('').catch(() => undefined);
+      await expect(store.list('')).rejects.toMatchObject({ code: 'QRT-STORE' });
       expect(trouble.requests).toBe(2);
       await trouble.close();
     });

@@ -38,7 +38,8 @@ async function killedAtEveryStep({ lab, secrets }: Takeover, line: string): Prom
     const { pid, ended } = lab.start(program, [...words, ...line.split(' ')], { ...secrets, onLine });
     const { exitCode, text } = await ended;
     clearTimeout(timer);
-    if (exitCode === undefined) continue;
+    // A run that dies without this test's signal has crashed.
+    if (exitCode === undefined && timer !== undefined) continue;
     expect(exitCode, text).toBe(0);
     return killed;
   }

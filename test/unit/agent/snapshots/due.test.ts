@@ -26,6 +26,7 @@ test('leader changes at any moment leave no period without a snapshot, and none 
         taken.push(Math.floor(now / (every * 1000)));
       }
       const [first = 0] = taken;
+      expect(taken.at(-1)).toBe(Math.floor(now / (every * 1000)));
       expect(taken).toEqual(taken.map((_, index) => first + index));
     }),
   );

@@ -196,7 +196,8 @@ test('a checkout that pulls the cdktf.json of an unfinished move keeps its own l
 test('of two checkouts that move at the same time, one is refused and keeps its store', async () => {
   const shared = emptyDestination();
   const both = [await checkout('one'), await checkout('two')];
-  await Promise.allSettled(both.map(({ move }) => move()));
+  const moves = await Promise.allSettled(both.map(({ move }) => move()));
+  expect(moves.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: TAKEN }]);
   const keys = await Promise.all([shared, ...both.map(({ store }) => store)].map(keyIn));
   expect(keys.toSorted()).toEqual(['', 'one', 'two']);
 });
