@@ -12,8 +12,8 @@ const AGENT_SOURCES = {
     'engine/(hcl|options/stanza).ts',
   ],
   utilities: [
-    'lib/(atomic-file|checksum|git-ignore|json|log-file|map-limited|runtime-directory).ts',
-    'lib/(exclusively|isolated-runner|pid-file|process-identity|program-output|spawn-detached|terminate).ts',
+    'lib/(atomic-file|checksum|git-ignore|json|log-file|map-limited|read-at-most|runtime-directory).ts',
+    'lib/(file-lock|isolated-runner|pid-file|process-identity|program-output|spawn-detached|terminate).ts',
     'lib/(bindable|cached-token|http|proxy-agent|serialize|wait-until|web-request).ts',
     'lib/os/',
   ],

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { Command } from 'commander';
 import { EngineClient } from '../engine/index.js';
-import { type CommandIO, interruptible, textOf } from '../lib/index.js';
+import { type CommandIO, decodeText, interruptible } from '../lib/index.js';
 import type { OpenRequest } from '../operations/rehearse/foreign-copy.js';
 import { givenText } from '../operations/rehearse/input-files.js';
 import { isBucket } from '../operations/rehearse/newest-snapshot.js';
@@ -120,11 +120,11 @@ async function sharesFrom(input: ShareInput, count: number): Promise<readonly st
   let bytes = Buffer.alloc(0);
   for await (const chunk of input.stdin) {
     bytes = Buffer.concat([bytes, Buffer.from(chunk)]);
-    const text = textOf(bytes);
+    const text = decodeText(bytes);
     // The last line may be incomplete.
     if (sharesIn(text.slice(0, text.lastIndexOf('\n') + 1)).length >= count || bytes.length > LONGEST_PIPE_BYTES) break;
   }
-  const found = sharesIn(textOf(bytes));
+  const found = sharesIn(decodeText(bytes));
   // With too few, reading them one by one tells what is wrong.
   return found.length >= count
     ? found.slice(0, count)

@@ -1,7 +1,7 @@
 import { existsSync, fstatSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { textOf } from '../lib/index.js';
+import { decodeText, readAtMost, textOf } from '../lib/index.js';
 import {
   followsPullRequest,
   githubContext,
@@ -104,7 +104,7 @@ async function plansOf(content: Content): Promise<readonly InputPlan[]> {
   if (layers > MOST_LAYERS)
     throw new QuorateError('QRT-REVIEW-INPUT', `${name} has too many nested archives`, 'Unpack it.');
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return plansOf({ ...inner, bytes: unpacked(bytes, name) });
-  if (!isArchive(bytes)) return plansIn(toBeReviewed(textOf(bytes)));
+  if (!isArchive(bytes)) return plansIn(toBeReviewed(textOf(bytes, name)));
   const archive = await readArchive(bytes, name, LARGEST_BYTES);
   if ('files' in archive) return plansOfArtifact(archive.files, inner);
   if (!trust.programs) throw notAReview(name);
@@ -160,11 +160,17 @@ async function plansOfEntry(
     // A `terraform show` that fails leaves an empty file.
     const isMeant =
       basename(name) === REVIEW_FILE ||
-      (JSON_FILE.test(name) && (bytes.length === 0 || textOf(bytes).includes(OF_A_PLAN)));
+      (JSON_FILE.test(name) && (bytes.length === 0 || decodeText(bytes).includes(OF_A_PLAN)));
+    if (!isMeant && error.code === 'QRT-ENCODING' && !mayHoldPlan(name, bytes)) return [];
     if (!isMeant && ['QRT-REVIEW-INPUT', 'QRT-REVIEW-NOT-A-PLAN'].includes(error.code)) return [];
     if (error.message.includes(outer.name)) throw error;
     throw new QuorateError(error.code, `${name} in ${outer.name}: ${error.message}`, error.fix);
   }
+}
+
+/** Whether a file that is not valid text may be a plan in another encoding, which must not be skipped. */
+function mayHoldPlan(name: string, bytes: Buffer): boolean {
+  return name.endsWith('.gz') || /"format_version"\s*:/.test(decodeText(bytes).replaceAll('\0', ''));
 }
 
 /** Whether two files are in one directory, or one of them is below the directory of the other. */
@@ -202,8 +208,9 @@ export function readJsonFile(name: string): unknown {
 /** Reads a text file that an option names. */
 export function readText(path: string): string {
   try {
-    return textOf(readFileSync(path));
+    return textOf(readFileSync(path), path);
   } catch (error) {
+    if (error instanceof QuorateError) throw error;
     throw new QuorateError(
       'QRT-REVIEW-INPUT',
       `cannot read ${path}: ${reasonOf(error)}`,
@@ -213,14 +220,7 @@ export function readText(path: string): string {
 }
 
 async function readStandardInput(): Promise<Buffer> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of process.stdin as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size > LARGEST_BYTES) throw tooLarge('the input', size);
-    parts.push(part);
-  }
-  return Buffer.concat(parts, size);
+  return await readAtMost(process.stdin, LARGEST_BYTES, (size) => tooLarge('the input', size));
 }
 
 function tooLarge(name: string, bytes: number): QuorateError {

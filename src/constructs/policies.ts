@@ -1,3 +1,4 @@
+import { decodeText } from '../lib/index.js';
 import { policyName, unixLineEnds } from '../schema/index.js';
 
 /** @throws Error when a name is invalid or reserved, or a text is empty or not UTF-8. */
@@ -12,7 +13,7 @@ export function policiesOf(policies: Readonly<Record<string, string>>): Record<s
       throw new Error(`The policy '${name}' is empty, expected HCL such as 'path "kv/*" { capabilities = ["read"] }'`);
     }
   }
-  // Some editors put a byte order mark before the text. Engines cannot parse a JSON policy that has one.
-  const texts = Object.entries(policies).map(([name, text]) => [name, unixLineEnds(text.replace(/^\uFEFF/, ''))]);
+  // `readFileSync` keeps a byte-order mark. Engines cannot parse a JSON policy that has one.
+  const texts = Object.entries(policies).map(([name, text]) => [name, unixLineEnds(decodeText(Buffer.from(text)))]);
   return Object.fromEntries(texts);
 }

@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { ClusterAccess } from '../cluster/index.js';
-import { hasCode, maskShapes } from '../schema/index.js';
+import { signalGroup } from '../lib/index.js';
+import { maskShapes } from '../schema/index.js';
 
 /** Environment variables that hooks inherit. Every other variable of the deploy may hold a secret. */
 const PASSED_ON = ['PATH', 'HOME', 'USER', 'LANG', 'TZ', 'TMPDIR', 'XDG_RUNTIME_DIR', 'XDG_CACHE_HOME'];
@@ -57,13 +58,4 @@ function terminateGroup(pid: number | undefined): void {
   if (pid === undefined) return;
   signalGroup(pid, 'SIGTERM');
   setTimeout(() => signalGroup(pid, 'SIGKILL'), GRACE_MS).unref();
-}
-
-/** Ignores a process group that has already ended. */
-function signalGroup(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(-pid, name);
-  } catch (error) {
-    if (!hasCode(error, 'ESRCH')) throw error;
-  }
 }

@@ -2,12 +2,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomically } from '../lib/index.js';
+import { textOf, writeFileAtomically } from '../lib/index.js';
 import { caLocation, environmentName, QuorateError, reasonOf } from '../schema/index.js';
 import { isOnServer, objectsAt, type StoreLocation, storeLocation } from '../state/index.js';
 
 const PROJECT_FILE = 'cdktf.json';
-/** Some editors write it at the beginning of a file, where JSON does not allow it. */
 const BYTE_ORDER_MARK = '\uFEFF';
 
 const EXAMPLE = {
@@ -47,7 +46,7 @@ const NOTHING: ProjectLocations = { stores: {}, states: {}, authorities: {}, ren
 export function locationsOf(projectDir: string): ProjectLocations {
   const file = join(projectDir, PROJECT_FILE);
   if (!existsSync(file)) return NOTHING;
-  const found = understood(file, () => project.parse(JSON.parse(textOf(file).body))).context?.quorate;
+  const found = understood(file, () => project.parse(JSON.parse(textOf(readFileSync(file))))).context?.quorate;
   return found ?? NOTHING;
 }
 
@@ -111,12 +110,14 @@ export async function writeRenamed(projectDir: string, renamed: ProjectLocations
   await change(projectDir, () => ({ renamed: Object.keys(renamed).length > 0 ? renamed : undefined }));
 }
 
-/** Changes members of `context.quorate`, and keeps the file's indentation and line ends. */
+/** Changes members of `context.quorate`, and keeps the file's indentation, line ends and UTF-8 byte-order mark. */
 async function change(projectDir: string, changed: (quorate: Members) => Members): Promise<void> {
   locationsOf(projectDir);
   const named = join(projectDir, PROJECT_FILE);
   const file = existsSync(named) ? await realpath(named) : named;
-  const { mark, body } = existsSync(file) ? textOf(file) : { mark: '', body: '{}\n' };
+  const bytes = existsSync(file) ? readFileSync(file) : Buffer.from('{}\n');
+  const body = textOf(bytes, file);
+  const mark = bytes.indexOf(BYTE_ORDER_MARK) === 0 ? BYTE_ORDER_MARK : '';
   const content = JSON.parse(body) as Members;
   const context = (content['context'] ?? {}) as Members;
   const quorate = (context['quorate'] ?? {}) as Members;
@@ -132,12 +133,6 @@ type Members = Readonly<Record<string, unknown>>;
 
 function withoutDefaults(location: StoreLocation): Members {
   return Object.fromEntries(Object.entries(location).filter(([, value]) => value !== null && value !== ''));
-}
-
-function textOf(file: string): { readonly mark: string; readonly body: string } {
-  const text = readFileSync(file, 'utf8');
-  const mark = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
-  return { mark, body: text.slice(mark.length) };
 }
 
 function understood<T>(file: string, read: () => T): T {

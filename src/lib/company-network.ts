@@ -1,10 +1,13 @@
-// Proxies and private CAs, for the workstation's requests to download sites, storage and code hosts.
-import type { Socket } from 'node:net';
-import type { buildConnector } from 'undici';
+// The workstation's requests to download sites and code hosts: proxies, redirects and private CAs.
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { hasCode } from '../protocol/index.js';
+import { httpRequest } from './http.js';
 import { bypassesProxy, proxyUrl, throughProxy } from './proxy-agent.js';
 
-const PROXY_ANSWER_MS = 30_000;
+const CONNECT_MS = 10_000;
+const SILENCE_MS = 30_000;
+const REDIRECTS = [301, 302, 303, 307, 308];
 
 const UNKNOWN_CA = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -28,37 +31,58 @@ export function proxyOptions(env: NodeJS.ProcessEnv = process.env) {
   return { httpProxy: proxy('HTTP_PROXY'), httpsProxy: proxy('HTTPS_PROXY'), noProxy: read('NO_PROXY') };
 }
 
-/**
- * Makes undici connect through the same tunnel, and with the same exceptions, as Quorate's other clients.
- *
- * @param direct undici's own connector, which also starts TLS in a tunnel
- * @param closed ends the wait for a proxy, which would keep the process alive
- * @throws Error for an invalid proxy
- */
-export function proxyConnector(
-  direct: buildConnector.connector,
-  env?: NodeJS.ProcessEnv,
-  closed?: AbortSignal,
-): buildConnector.connector {
+/** A request to a download site or a code host. */
+export interface SiteRequest {
+  readonly method: string;
+  /** Names in lower case. A redirect to another origin does not get `authorization`. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | undefined;
+  /** How many to follow; a further redirect is returned. */
+  readonly redirects: number;
+  /** Overrides the proxy variables of this process. */
+  readonly env?: NodeJS.ProcessEnv | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Sends a request through the proxy, and follows redirects as `fetch` does. The caller has to read the response. */
+export async function siteRequest(url: URL, request: SiteRequest): Promise<IncomingMessage> {
+  const response = await send(url, request);
+  const status = response.statusCode ?? 0;
+  const { location } = response.headers;
+  if (!REDIRECTS.includes(status) || location === undefined || request.redirects === 0) return response;
+  response.destroy();
+
+  const target = new URL(location, url);
+  const { authorization: _, ...anonymous } = request.headers;
+  const headers = target.origin === url.origin ? request.headers : anonymous;
+  const next = { ...request, headers, redirects: request.redirects - 1 };
+  const becomesGet = status === 303 || (status < 303 && request.method === 'POST');
+  return await siteRequest(target, becomesGet ? { ...next, method: 'GET', body: undefined } : next);
+}
+
+async function send(url: URL, request: SiteRequest): Promise<IncomingMessage> {
+  const { method, headers, body, signal } = request;
+  const options = { url, method, headers, body, signal, auth: null, timeout: CONNECT_MS, silenceMs: SILENCE_MS };
+  try {
+    const tunnel = await tunnelTo(url, request);
+    if (tunnel && url.protocol === 'http:') {
+      return await httpRequest({ ...options, defaultPort: 80, createConnection: () => tunnel });
+    }
+    // Node.js starts TLS on the `socket` that it is given.
+    return await httpRequest({ ...options, agent: false, ...(tunnel && { socket: tunnel }) });
+  } catch (error) {
+    // A name with several addresses fails with one error for each, and no message.
+    throw error instanceof AggregateError ? error.errors[0] : error;
+  }
+}
+
+/** A connection through the proxy; undefined if the site is reached directly. */
+async function tunnelTo(url: URL, { env, signal }: SiteRequest): Promise<Duplex | undefined> {
   const { httpProxy, httpsProxy, noProxy } = proxyOptions(env);
-  return (options, done) => {
-    const hasTls = options.protocol === 'https:';
-    const port = Number(options.port) || (hasTls ? 443 : 80);
-    const proxy = (hasTls && httpsProxy) || httpProxy;
-    if (!proxy || bypassesProxy(options.hostname, noProxy, port)) return direct(options, done);
-    const silence = new AbortController();
-    const giveUp = () => silence.abort();
-    const timer = setTimeout(giveUp, PROXY_ANSWER_MS);
-    closed?.addEventListener('abort', giveUp);
-    throughProxy(new URL(proxy), options.hostname, port, silence.signal)
-      .finally(() => {
-        clearTimeout(timer);
-        closed?.removeEventListener('abort', giveUp);
-      })
-      .then(
-        (socket) =>
-          hasTls ? direct({ ...options, httpSocket: socket as Socket }, done) : done(null, socket as Socket),
-        (error: Error) => done(silence.signal.aborted ? new Error('the proxy does not answer') : error, null),
-      );
-  };
+  const hasTls = url.protocol === 'https:';
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const port = Number(url.port) || (hasTls ? 443 : 80);
+  const proxy = (hasTls && httpsProxy) || httpProxy;
+  if (!proxy || bypassesProxy(host, noProxy, port)) return undefined;
+  return await throughProxy(new URL(proxy), host, port, { signal, timeout: SILENCE_MS });
 }

@@ -1,23 +1,29 @@
-/** How many bytes are looked at to recognize UTF-16 without a byte-order mark. */
-const SAMPLE = 512;
+import { isUtf8 } from 'node:buffer';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+import { QuorateError } from '../protocol/index.js';
 
 /**
- * The text of a file from a user, as editors, mail programs and shells save it: UTF-8 or UTF-16, with or without a
- * byte-order mark, which is removed. Bytes that are not text become characters U+FFFD or NUL.
+ * Decodes as the WHATWG Encoding Standard does: in the encoding of the byte-order mark, which is removed, or else as
+ * UTF-8. Invalid bytes become U+FFFD, so this is only for searching in data that may be binary or incomplete.
  */
-export function textOf(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+export function decodeText(bytes: Uint8Array): string {
+  return legacyHookDecode(bytes);
 }
 
-function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  if (first === 0xfe && second === 0xff) return 'utf-16be';
-  // Keys, certificates, policies and JSON are mostly ASCII, and in UTF-16 every second byte of ASCII is 0.
-  const sample = bytes.subarray(0, SAMPLE);
-  const zeros = (offset: number) => sample.filter((byte, index) => index % 2 === offset && byte === 0).length;
-  const most = sample.length * 0.4;
-  if (zeros(1) >= most && zeros(0) === 0 && sample.length > 1) return 'utf-16le';
-  if (zeros(0) >= most && zeros(1) === 0 && sample.length > 1) return 'utf-16be';
-  return 'utf-8';
+/**
+ * The text of a user's file: UTF-8, or UTF-16 with a byte-order mark.
+ *
+ * @throws QuorateError `QRT-ENCODING` for anything else, without quoting the content
+ */
+export function textOf(bytes: Uint8Array, name = 'the file'): string {
+  const text = decodeText(bytes);
+  // UTF-16 without a mark is often valid UTF-8, with a NUL next to every letter.
+  const invalid = text.search(isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/);
+  if (invalid < 0) return text;
+  const line = text.slice(0, invalid).split('\n').length;
+  throw new QuorateError(
+    'QRT-ENCODING',
+    `${name} is not text in UTF-8, or in UTF-16 with a byte-order mark: line ${line} has an invalid byte`,
+    'Save it as UTF-8.',
+  );
 }

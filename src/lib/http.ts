@@ -10,12 +10,15 @@ export interface HttpRequest extends RequestOptions {
   readonly url?: string | URL;
   /** A stream is destroyed when the request ends. */
   readonly body?: string | Uint8Array | Readable | null | undefined;
+  /** Fails the request, or its response, after this long without a byte in either direction. @default no limit */
+  readonly silenceMs?: number | undefined;
   /** Called before anything is sent, to add listeners. */
   readonly onRequest?: (request: ClientRequest) => void;
 }
 
 /** Resolves when the response begins; the caller has to read it. An abort fails either with the signal's reason. */
-export function httpRequest({ url, body, signal, onRequest, ...given }: HttpRequest): Promise<IncomingMessage> {
+export function httpRequest(request: HttpRequest): Promise<IncomingMessage> {
+  const { url, body, signal, silenceMs, onRequest, ...given } = request;
   return new Promise((resolve, reject) => {
     const isWhole = typeof body === 'string' || body instanceof Uint8Array;
     // Node does not set the length of a DELETE's body, which engines would then ignore.
@@ -40,6 +43,9 @@ export function httpRequest({ url, body, signal, onRequest, ...given }: HttpRequ
         signal?.removeEventListener('abort', abort);
         if (!isWhole) body?.destroy();
       });
+    if (silenceMs !== undefined) {
+      sent.setTimeout(silenceMs, () => (response ?? sent).destroy(new Error(`${sent.host} timed out`)));
+    }
     onRequest?.(sent);
     if (signal?.aborted) abort();
     else if (isWhole || !body) sent.end(body ?? undefined);
@@ -56,7 +62,9 @@ export async function httpText(request: HttpRequest) {
 /** Opens a tunnel with `CONNECT`. @param refused creates the error for any status but 200 */
 export function httpTunnel(options: RequestOptions, refused: (status: number) => Error): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    (options.protocol === 'https:' ? tlsRequest : plainRequest)({ ...options, method: 'CONNECT' })
+    const sent = (options.protocol === 'https:' ? tlsRequest : plainRequest)({ ...options, method: 'CONNECT' });
+    if (options.timeout) sent.once('timeout', () => sent.destroy(new Error('the proxy does not answer')));
+    sent
       .once('connect', ({ statusCode = 0 }, socket, head) => {
         if (statusCode !== 200) {
           socket.destroy();

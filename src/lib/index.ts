@@ -12,9 +12,10 @@ export { type AccessToken, cachedToken } from './cached-token.js';
 export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';
 export { runWithCodeCache } from './code-cache.js';
-export { privateCaFix, proxyConnector, proxyOptions } from './company-network.js';
+export { privateCaFix, proxyOptions, siteRequest } from './company-network.js';
 export { counted } from './counted.js';
-export { textOf } from './decode-text.js';
+export { decodeText, textOf } from './decode-text.js';
+export { type LockHolder, withFileLock } from './file-lock.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel } from './http.js';
 export { interruptible, SAME_SIGNAL_MS } from './interruptible.js';
@@ -25,9 +26,18 @@ export { mapLimited } from './map-limited.js';
 export { os } from './os/index.js';
 export { pathWithin } from './path-within.js';
 export { processIdentity, readLivePid, writePidFile } from './pid-file.js';
-export { identitiesOf, identityOf, isAlive, type ProcessIdentity } from './process-identity.js';
+export {
+  identitiesOf,
+  identityOf,
+  isAlive,
+  ownProcess,
+  type ProcessIdentity,
+  type ProcessState,
+  processState,
+} from './process-identity.js';
 export { endOfOutput, howItFailed, maskSecrets } from './program-output.js';
 export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
+export { readAtMost } from './read-at-most.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
 export { askPassword, hasTerminal, isSet, readHidden } from './secret-prompt.js';
 export { Serializer, serialized, shared } from './serialize.js';
@@ -35,7 +45,7 @@ export { quotedWord, shellWord } from './shell-word.js';
 export { minimalEnvironment, spawnDetached } from './spawn-detached.js';
 export { locationName, ownFrames, ownLocation, type SourceLocation } from './stack-frames.js';
 export { type CommandIO, drawsLists, forJobLog, isCi, processIO, REDRAW } from './terminal.js';
-export { terminate, terminateEngine, terminateProcess } from './terminate.js';
+export { signalGroup, terminate, terminateEngine, terminateProcess } from './terminate.js';
 export { withTimeLimit } from './time-limit.js';
 export { keepPassword, passwordAccess, typedPasswords } from './typed-passwords.js';
 export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';

@@ -34,6 +34,31 @@ export async function orphansOf(leader: ProcessIdentity, text: string): Promise<
   return await identitiesOf(await os.processesInGroup(leader.pid, text));
 }
 
+/**
+ * Identifies a process in a directory that several hosts may share. The pid namespace shows whether the reader can look
+ * up the pid: containers on one host share the boot id.
+ */
+export interface SharedIdentity extends ProcessIdentity {
+  readonly pidNamespace: string;
+}
+
+/** `elsewhere`: another host, boot or container, so that nothing can be said about it from here. */
+export type ProcessState = 'running' | 'gone' | 'elsewhere';
+
+/** Identity of this process. */
+export async function ownProcess(): Promise<SharedIdentity> {
+  const identity = await identityOf();
+  if (identity === null) throw new Error('the start time of this process cannot be read');
+  return { ...identity, pidNamespace: os.pidNamespace() };
+}
+
+/** Whether that process still runs. A zombie counts as gone: it will never take another step. */
+export async function processState(identity: SharedIdentity): Promise<ProcessState> {
+  const { bootId, pidNamespace } = await ownProcess();
+  if (identity.bootId !== bootId || identity.pidNamespace !== pidNamespace) return 'elsewhere';
+  return (await isAlive(identity)) ? 'running' : 'gone';
+}
+
 let ownStartTime: number | null = null;
 let cachedBootId: string | undefined;
 

@@ -1,4 +1,4 @@
-import { Agent, type AgentOptions } from 'node:https';
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import { isIP, isIPv4 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
@@ -34,7 +34,12 @@ export function proxyUrl(variable: string, value: string): URL {
 }
 
 /** Opens a TCP connection through a proxy, which is reached by TLS if its URL begins with `https:`. */
-export function throughProxy(proxy: URL, host: string, port: number, signal?: AbortSignal): Promise<Duplex> {
+export function throughProxy(
+  proxy: URL,
+  host: string,
+  port: number,
+  limits: Pick<RequestOptions, 'signal' | 'timeout'> = {},
+): Promise<Duplex> {
   const { protocol, username, password } = proxy;
   const hostname = proxy.hostname.replace(/^\[|\]$/g, '');
   // Node.js would otherwise verify the proxy's certificate against the `Host` header, which names the destination.
@@ -43,7 +48,7 @@ export function throughProxy(proxy: URL, host: string, port: number, signal?: Ab
   const path = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
   const headers = { host: path, ...(username && { 'proxy-authorization': `Basic ${login}` }) };
   return httpTunnel(
-    { ...tls, host: hostname, port: proxy.port || (tls ? 443 : 80), path, headers, agent: false, signal },
+    { ...tls, host: hostname, port: proxy.port || (tls ? 443 : 80), path, headers, agent: false, ...limits },
     (status) => new Error(`the proxy ${hostname} refused a connection to ${path} with ${status}`),
   );
 }

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
-import { exclusively } from './exclusively.js';
+import { type LockHolder, withFileLock } from './file-lock.js';
 import { readLivePid, writePidFile } from './pid-file.js';
 import type { ProcessIdentity } from './process-identity.js';
 
@@ -18,6 +18,8 @@ export interface DetachedProcess {
   readonly pidFile: string;
 }
 
+const PATIENCE_MS = 60_000;
+
 /**
  * The child becomes the command, with the same pid and start time, only after its pid file is written. If the parent is
  * killed before that, the pipe closes and the child ends: no process runs that nobody can find again.
@@ -30,7 +32,11 @@ const LAUNCHER = 'umask 077; read -r recorded && exec "$@" </dev/null';
  * process that already runs, no second one is started and that one is returned.
  */
 export function spawnDetached(spec: DetachedProcess): Promise<ProcessIdentity> {
-  return exclusively(spec.pidFile, async () => (await readLivePid(spec.pidFile)) ?? (await launch(spec)));
+  const lock = `${spec.pidFile}.lock`;
+  const onWait = (holder: LockHolder | undefined, waitedMs: number) => {
+    if (waitedMs > PATIENCE_MS) throw new Error(`process ${holder?.pid} does not release ${lock}`);
+  };
+  return withFileLock(lock, { onWait, pollMs: 50 }, async () => (await readLivePid(spec.pidFile)) ?? launch(spec));
 }
 
 async function launch(spec: DetachedProcess): Promise<ProcessIdentity> {

@@ -70,3 +70,12 @@ async function send(identity: ProcessIdentity, name: NodeJS.Signals): Promise<vo
     );
   }
 }
+
+/** Signals the process group of a child of this process, unless the group has already ended. */
+export function signalGroup(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(-pid, name);
+  } catch (error) {
+    if (!hasCode(error, 'ESRCH')) throw error;
+  }
+}

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { json, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { httpRequest } from './http.js';
+import { tryParseJson } from './json.js';
 import { proxyAgent } from './proxy-agent.js';
 
 /** How long a connection may go without a byte in either direction. */
@@ -102,11 +103,9 @@ export async function webJson({ content, ...request }: WebRequest & { readonly c
 
 function send(url: URL, { method = 'GET', headers, body }: WebRequest, signal?: AbortSignal): Promise<IncomingMessage> {
   return httpRequest({
-    ...{ url, method, headers, signal, timeout: SILENCE_MS },
+    ...{ url, method, headers, signal, timeout: SILENCE_MS, silenceMs: SILENCE_MS },
     body: typeof body === 'function' ? body() : body,
     agent: url.protocol === 'https:' ? keptProxyAgent() : undefined,
-    onRequest: (sent) =>
-      sent.on('timeout', () => sent.destroy(new Error(`${url.host} was silent for ${SILENCE_MS / 1_000} s`))),
   });
 }
 
@@ -122,7 +121,7 @@ function keptProxyAgent(): Agent | undefined {
 /** Understands the errors of both clouds' JSON interfaces, of OAuth, and of Blob Storage. */
 async function refusalIn(answer: IncomingMessage, asked: string): Promise<WebRefusal> {
   const body = await text(answer);
-  const { error, error_description: description } = jsonIn(body);
+  const { error, error_description: description } = (tryParseJson(body) ?? {}) as Failure;
   const [code, said] =
     typeof error === 'object' && error !== null
       ? [error.status ?? (typeof error.code === 'string' ? error.code : ''), error.message]
@@ -136,12 +135,4 @@ async function refusalIn(answer: IncomingMessage, asked: string): Promise<WebRef
 interface Failure {
   readonly error?: string | { code?: string | number; status?: string; message?: string } | null;
   readonly error_description?: string;
-}
-
-function jsonIn(body: string): Failure {
-  try {
-    return JSON.parse(body) ?? {};
-  } catch {
-    return {};
-  }
 }

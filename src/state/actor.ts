@@ -1,7 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
-import * as z from 'zod';
-import { identityOf, isAlive, os, processIdentity } from '../lib/index.js';
 import { APPROVED_BY } from '../schema/index.js';
 
 /** Who is operating, as `user@host`: for lock holders, journals and reports. */
@@ -21,31 +19,6 @@ function userName(): string {
   } catch {
     return `uid-${process.getuid?.() ?? 'unknown'}`;
   }
-}
-
-/**
- * Identifies a process in a store that several hosts may share. The pid namespace shows whether the reader can look up
- * the pid: containers on one host share the boot id.
- */
-export const sharedIdentity = processIdentity.extend({ pidNamespace: z.string() });
-export type SharedIdentity = z.infer<typeof sharedIdentity>;
-
-/** `elsewhere`: another host, boot or container, so that nothing can be said about it from here. */
-export type ProcessState = 'running' | 'gone' | 'elsewhere';
-
-let self: SharedIdentity | undefined;
-
-/** Identity of this process. */
-export async function ownProcess(): Promise<SharedIdentity> {
-  self ??= { ...processIdentity.parse(await identityOf()), pidNamespace: os.pidNamespace() };
-  return self;
-}
-
-/** Whether that process still runs. A zombie counts as gone: it will never take another step. */
-export async function processState(identity: SharedIdentity): Promise<ProcessState> {
-  const { bootId, pidNamespace } = await ownProcess();
-  if (identity.bootId !== bootId || identity.pidNamespace !== pidNamespace) return 'elsewhere';
-  return (await isAlive(identity)) ? 'running' : 'gone';
 }
 
 /** Id of one operation: `<kind>-<8 random>`, for example `deploy-5f0c92ab`. Ids are never used again. */

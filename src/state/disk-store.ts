@@ -1,8 +1,14 @@
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { hexSha256, ignoreDotQuorate, syncDirectory, writeFileAtomically } from '../lib/index.js';
+import {
+  hexSha256,
+  ignoreDotQuorate,
+  type LockHolder,
+  syncDirectory,
+  withFileLock,
+  writeFileAtomically,
+} from '../lib/index.js';
 import { hasCode, QuorateError } from '../schema/index.js';
-import { withGuard } from './disk-guard.js';
 import {
   assertStoreKey,
   assertStorePrefix,
@@ -14,6 +20,11 @@ import {
   type StoredValue,
 } from './environment-store.js';
 import { isStoreKey } from './store-keys.js';
+
+/** A guard is held for the time of one small write; after this long, something is wrong. */
+const PATIENCE_MS = 15_000;
+/** Age at which the guard of a process on another host, boot or container is removed. */
+const ABANDONED_MS = 10_000;
 
 const fixes: Readonly<Record<string, string>> = {
   EACCES: 'Check who owns the directory; the user who deploys must own it.',
@@ -130,6 +141,19 @@ export class DiskStore implements EnvironmentStore {
     const hidden = join(dir, `.${basename(path)}`);
     return { path, dir, guard: `${hidden}.guard`, temporary: `${hidden}.tmp` };
   }
+}
+
+/** Keeps other writers of a key out, which makes compare-and-set atomic on a disk. */
+function withGuard(path: string, work: () => Promise<void>): Promise<void> {
+  const onWait = (holder: LockHolder | undefined, waitedMs: number) => {
+    if (waitedMs <= PATIENCE_MS) return;
+    throw new QuorateError(
+      'QRT-STORE-BUSY',
+      `${path} is held by ${holder ? `process ${holder.pid}` : 'an unknown holder'} for more than ${PATIENCE_MS / 1000} s; a write takes milliseconds`,
+      'Check whether that process is stopped or its disk hangs. When you are sure that it is gone, remove the file.',
+    );
+  };
+  return withFileLock(path, { onWait, graceMs: ABANDONED_MS }, work);
 }
 
 /**

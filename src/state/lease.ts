@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type ProcessState, processState, sharedIdentity } from './actor.js';
+import { type ProcessState, processIdentity, processState } from '../lib/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
 
 /** Who holds the lock of an environment. Everybody who waits for the lock sees this, so it contains nothing secret. */
@@ -14,7 +14,7 @@ const lockHolder = z.object({
   since: z.string(),
   /** Id of the operation, as in the journal. */
   operation: z.string(),
-  process: sharedIdentity,
+  process: processIdentity.extend({ pidNamespace: z.string() }),
 });
 export type LockHolder = z.infer<typeof lockHolder>;
 

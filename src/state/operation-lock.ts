@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { ownProcess } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
-import { ownProcess, who } from './actor.js';
+import { who } from './actor.js';
 import {
   deleteLease,
   type LeaseRecord,

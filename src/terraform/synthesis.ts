@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import * as z from 'zod';
 import { RELEASES_FILE, reportedReleases, type StackReleases } from '../engine/index.js';
 import { findProjectDir, originalName, stackName } from '../environment/index.js';
-import { ownFrames } from '../lib/index.js';
+import { ownFrames, textOf } from '../lib/index.js';
 import { environmentName, maskShapes, QuorateError, type RunOptions, reasonOf, runVariables } from '../schema/index.js';
 import { chooseTerraform, withChosenTerraform } from './choose-binary.js';
 import { privateDir } from './private-directory.js';
@@ -183,7 +183,7 @@ function readProject(root: string, cwd: string) {
   }
   let json: unknown;
   try {
-    json = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+    json = JSON.parse(textOf(readFileSync(file)));
   } catch (error) {
     throw wrongProject(root, `it is not JSON: ${reasonOf(error)}`);
   }

@@ -40,7 +40,7 @@ test('the SBOMs of the package and of the agent name the libraries in their bund
   const purlOf = (name: string) => `pkg:npm/${name}@${packages[`node_modules/${decodeURIComponent(name)}`].version}`;
   const [all, agent] = [listedIn('dist/sbom.cdx.json'), listedIn('dist/assets/agent.cdx.json')];
   expect(agent).toEqual(expect.arrayContaining(['ssh2', 'zod', '%40aws-sdk/client-s3'].map(purlOf)));
-  expect(all).toEqual(expect.arrayContaining([...agent, ...['openpgp', 'undici', 'listr2'].map(purlOf)]));
+  expect(all).toEqual(expect.arrayContaining([...agent, ...['openpgp', 'ws', 'listr2'].map(purlOf)]));
   expect(agent).not.toContain(purlOf('listr2'));
   expect(all).not.toContain(purlOf('vitest'));
   expect(new Set(all).size).toBe(all.length);

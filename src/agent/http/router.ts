@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline, Readable } from 'node:stream';
 import { ZodError } from 'zod';
+import { readAtMost } from '../../lib/read-at-most.js';
 import { QuorateError, reasonOf } from '../../protocol/index.js';
 
 /**
@@ -71,15 +72,11 @@ function paths(error: ZodError): string {
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  // Leaving the loop must not cut the connection, or the refusal would never arrive.
-  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    size += chunk.byteLength;
-    if (size > LARGEST_BODY_BYTES) throw new BadRequest(413, `the request is larger than ${LARGEST_BODY_BYTES} bytes`);
-    chunks.push(chunk);
-  }
-  return size === 0 ? undefined : parse(Buffer.concat(chunks).toString('utf8'));
+  // A refusal must not cut the connection, or it would never arrive.
+  const chunks = request.iterator({ destroyOnReturn: false });
+  const tooLarge = () => new BadRequest(413, `the request is larger than ${LARGEST_BODY_BYTES} bytes`);
+  const body = await readAtMost(chunks, LARGEST_BODY_BYTES, tooLarge);
+  return body.length === 0 ? undefined : parse(body.toString('utf8'));
 }
 
 /** The parser's own message is not passed on: it quotes the request, which may be secret. */

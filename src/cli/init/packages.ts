@@ -5,7 +5,7 @@ import { execa } from 'execa';
 import * as z from 'zod';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { assetsDir } from '../../image/index.js';
-import type { CommandIO } from '../../lib/index.js';
+import { type CommandIO, textOf } from '../../lib/index.js';
 import { maskShapes, QuorateError, reasonOf } from '../../schema/index.js';
 import type { PackageManager } from './package-manager.js';
 
@@ -63,7 +63,7 @@ export function readPackage(cwd: string): PackageFile {
     );
   }
   try {
-    return packageFile.parse(JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')));
+    return packageFile.parse(JSON.parse(textOf(readFileSync(file))));
   } catch (error) {
     throw new QuorateError('QRT-PROJECT', `${file} cannot be read: ${reasonOf(error)}`, 'Correct the file.');
   }

@@ -170,8 +170,9 @@ export function bucketAt(given: string): BackupBucket {
 
 async function checkedBucket({ cwd, note }: CommandIO, bucket: BackupBucket, file: string) {
   const path = resolve(cwd, file);
-  const read = async () => ((await stat(path)).size > LONGEST_CREDENTIALS ? '' : textOf(await readFile(path)).trim());
-  const credentials = await read().catch(() => '');
+  const read = async () => ((await stat(path)).size > LONGEST_CREDENTIALS ? null : await readFile(path));
+  const bytes = await read().catch(() => null);
+  const credentials = bytes === null ? '' : textOf(bytes, file).trim();
   if (credentials === '') {
     throw refusal(
       `the bucket needs a readable credentials file of at most ${sizeIn(LONGEST_CREDENTIALS, 'KiB')}`,

@@ -20,7 +20,7 @@ export async function passwordsFrom({ cwd }: Pick<CommandIO, 'cwd'>, source: str
       throw invalid(`the password cannot be read: ${reasonOf(error)}`, 'Check the file name after password=@.');
     },
   );
-  return textOf(bytes).split(/\r?\n/);
+  return textOf(bytes, 'the password').split(/\r?\n/);
 }
 
 /**

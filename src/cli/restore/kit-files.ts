@@ -78,7 +78,7 @@ Then repeat your command, with their replies added to --kit.`,
 
 /** A holder's turn on their own computer. Returns the files to send back. @throws QuorateError `QRT-CONFIRM`, `QRT-PGP-KEY` */
 export async function writeReplies(io: CommandIO, name: string, requestFile: string, options: KitOptions) {
-  const request = { name: requestFile, key: textOf(await readGiven(io, requestFile)) };
+  const request = { name: requestFile, key: textOf(await readGiven(io, requestFile), requestFile) };
   const [recipient] = await parseRecipients({ modernPgpKeys: true }, [request]);
   if (!recipient) throw kitError(`${requestFile} has no key`, 'Ask for the request again.');
   const kits = await openKits(io, name, options);

@@ -92,7 +92,7 @@ function committed(cwd: string, commit: string, path: string): AcknowledgementEn
   try {
     return bytes === undefined ? [] : parseAcknowledgements(textOf(bytes), path);
   } catch (error) {
-    if (hasCode(error, 'QRT-REVIEW-ACK')) return [];
+    if (hasCode(error, 'QRT-REVIEW-ACK', 'QRT-ENCODING')) return [];
     throw error;
   }
 }

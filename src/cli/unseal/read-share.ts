@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import type { ClusterSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
-import { readHidden, textOf } from '../../lib/index.js';
+import { decodeText, readHidden } from '../../lib/index.js';
 import { labHoldsShares } from '../../operations/keys/report.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
 import { hintAtOwnShare } from '../keys/recipes.js';
@@ -57,7 +57,7 @@ export async function* eachShare(input: ShareInput, nextShareMs = NEXT_SHARE_MS)
     for await (const chunk of stdin) {
       clearTimeout(silence);
       chunks.push(Buffer.from(chunk));
-      text = textOf(Buffer.concat(chunks));
+      text = decodeText(Buffer.concat(chunks));
       const hasFirst = withFirst(isWhole)(text.trimStart());
       if (text.length > (hasFirst ? LONGEST_INPUT : LONGEST_SHARE)) break;
       if (!hasFirst) continue;
@@ -89,7 +89,7 @@ function firstShare(given: string): string {
     'QRT-WRONG-SHARE',
     share === ''
       ? 'no share was given on standard input'
-      : `a share is hexadecimal or base64, but the input is ${share.length} characters of something else`,
+      : `a share is hexadecimal or base64, in UTF-8 or in UTF-16 with a byte-order mark, but the input is ${share.length} characters of something else`,
     'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`. With a key that `quorate init` generated, pipe from `quorate keys decrypt ENVIRONMENT`.',
   );
 }
@@ -181,7 +181,7 @@ async function piped(
   let text = '';
   for await (const chunk of stdin) {
     chunks.push(Buffer.from(chunk));
-    text = textOf(Buffer.concat(chunks));
+    text = decodeText(Buffer.concat(chunks));
     if (isEnough(text) || text.length > longest) break;
   }
   return text;

@@ -1,8 +1,9 @@
-import { Duplex } from 'node:stream';
+import { once } from 'node:events';
+import type { Duplex } from 'node:stream';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { SignatureV4 } from '@smithy/signature-v4';
-import { Agent, buildConnector, WebSocket } from 'undici';
-import { proxyAgent, proxyConnector } from '../../lib/index.js';
+import { createWebSocketStream, WebSocket } from 'ws';
+import { proxyAgent } from '../../lib/index.js';
 import { awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
 import type { ConnectEndpoint } from './tunnel.js';
@@ -52,47 +53,17 @@ export async function tunnelAddress(
 
 /** A WebSocket as a stream of bytes. @throws Error when it does not open within 15 seconds */
 export async function webSocketStream(address: URL): Promise<Duplex> {
-  const socket = new WebSocket(
-    address,
-    proxyAgent() ? { dispatcher: new Agent({ connect: proxyConnector(buildConnector({})) }) } : undefined,
-  );
-  socket.binaryType = 'arraybuffer';
-  const stream = new Duplex({
-    read: () => undefined,
-    write: (chunk: Buffer, _, done) => {
-      socket.send(chunk);
-      done();
-    },
-    final: (done) => {
-      socket.close();
-      done();
-    },
-    destroy: (error, done) => {
-      socket.close();
-      done(error);
-    },
-  });
-  socket.addEventListener('message', ({ data }) => {
-    stream.push(typeof data === 'string' ? data : Buffer.from(data as ArrayBuffer));
-  });
-  socket.addEventListener('close', () => {
-    stream.push(null);
+  const agent = address.protocol === 'wss:' ? proxyAgent() : undefined;
+  const socket = new WebSocket(address, { agent, perMessageDeflate: false });
+  // A failure closes the stream, also while it has no reader.
+  const stream = createWebSocketStream(socket, { allowHalfOpen: false }).on('error', () => undefined);
+  const signal = AbortSignal.timeout(OPEN_MS);
+  try {
+    await once(socket, 'open', { signal });
+    return stream;
+  } catch (cause) {
     stream.destroy();
-  });
-  await new Promise<void>((open, fail) => {
-    const late = setTimeout(() => {
-      socket.close();
-      fail(new Error(`${address.host} did not open a tunnel in ${OPEN_MS / 1_000} s`));
-    }, OPEN_MS);
-    const settle = (then: () => void) => () => {
-      clearTimeout(late);
-      then();
-    };
-    socket.addEventListener('open', settle(open));
-    socket.addEventListener(
-      'error',
-      settle(() => fail(new Error(`${address.host} opened no tunnel`))),
-    );
-  });
-  return stream;
+    const failure = signal.aborted ? `did not open a tunnel in ${OPEN_MS / 1_000} s` : 'opened no tunnel';
+    throw new Error(`${address.host} ${failure}`, { cause });
+  }
 }

@@ -109,7 +109,7 @@ function tune(lifetimes: Record<string, string>): Record<string, unknown> {
  */
 export function administratorsOf(environment: string): readonly string[] {
   const file = administratorsFile(environment);
-  const names = existsSync(file) ? administratorNames(textOf(readFileSync(file))) : [];
+  const names = existsSync(file) ? administratorNames(textOf(readFileSync(file), file)) : [];
   const problem = usernameProblem(names);
   if (problem) throw new Error(`${file}: ${problem}`);
   return names;

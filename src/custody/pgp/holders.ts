@@ -1,4 +1,4 @@
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { keyBlocks } from './key-blocks.js';
 import { type ExportedKey, keysIn } from './packets.js';
 
@@ -53,8 +53,7 @@ export function nameOfKey(armored: string): Omit<Holder, 'key'> | undefined {
 function holdersOf(file: string, content: Uint8Array): Holder[] {
   if (content.length === 0) throw refused(file, 'is empty', EXPORT);
   const keys = readKeys(file, content);
-  if (keys.length === 0)
-    throw refused(file, 'holds no PGP key', `${EXPORT} If it does not belong to a share holder, remove it.`);
+  if (keys.length === 0) throw refused(file, 'holds no PGP key', `${EXPORT} ${STRAY}`);
   if (keys.some(({ isPrivate }) => isPrivate)) throw refused(file, 'holds a private key', PRIVATE);
   const text = Buffer.from(content).toString('utf8');
   const isPlain = keys.length === 1 && isOneBlock(text);
@@ -69,6 +68,7 @@ function readKeys(file: string, content: Uint8Array): ExportedKey[] {
   try {
     return keyBlocks(content).flatMap(keysIn);
   } catch (error) {
+    if (hasCode(error, 'QRT-ENCODING')) throw refused(file, `holds no PGP key: ${error.message}`, `${EXPORT} ${STRAY}`);
     throw refused(file, `holds a key that is damaged: ${reasonOf(error)}`, EXPORT);
   }
 }
@@ -85,6 +85,7 @@ function armored(bytes: Uint8Array): string {
   return `-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${lines}\n-----END PGP PUBLIC KEY BLOCK-----\n`;
 }
 
+const STRAY = 'If it does not belong to a share holder, remove it.';
 const EXPORT = 'Expected the output of `gpg --export --armor NAME`, with or without --armor.';
 const ONCE = 'One person holds one share: remove one of the files.';
 const PRIVATE =

@@ -39,7 +39,7 @@ export interface VouchedAuthority {
 export function certificatesOf(bytes: Uint8Array): string {
   // These are the first bytes of a certificate in DER. PEM is text and begins otherwise.
   const isDer = bytes[0] === 0x30 && bytes[1] === 0x82;
-  return isDer ? pem(new X509Certificate(bytes)) : textOf(bytes);
+  return isDer ? pem(new X509Certificate(bytes)) : textOf(bytes, 'the PEM of the certificates');
 }
 
 /** Requests a certificate for the server CA, and accepts it only if nodes and clients can use it. */

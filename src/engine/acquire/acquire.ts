@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type LockHolder, withFileLock } from '../../lib/index.js';
 import { type EngineRelease, QuorateError } from '../../schema/index.js';
 import { cacheKey, engineCacheDir } from './cache/cache-dir.js';
 import { findCached } from './cache/find-cached.js';
-import { withLock } from './cache/process-lock.js';
 import { removeDrafts } from './cache/publish.js';
 import { isUndelivered, orDiskFull } from './failures.js';
 import { knownEnginesDir } from './lock/engines-dir.js';
@@ -60,9 +60,12 @@ export async function acquireEntry(
 
   const mirror = options.mirror ?? env['QUORATE_ENGINE_MIRROR'];
   const context: SourceContext = { entry, enginesDir, mirror, env, onProgress, signal };
+  // Concurrent callers share one download or build.
+  const lock = join(cacheDir, `.${cacheKey(entry)}.lock`);
   try {
+    signal?.throwIfAborted();
     await mkdir(cacheDir, { recursive: true });
-    return await withLock(join(cacheDir, `.${cacheKey(entry)}.turn`), { onProgress, signal }, async () => {
+    return await withFileLock(lock, { onWait: reportingWait(context), pollMs: 200 }, async () => {
       const made = await findCached(cacheDir, entry);
       if (made !== null) return made;
       await removeDrafts(cacheDir, entry);
@@ -71,4 +74,15 @@ export async function acquireEntry(
   } catch (error) {
     throw orDiskFull(error, cacheDir);
   }
+}
+
+/** Reports each holder once, and ends the wait when the signal is aborted. */
+function reportingWait({ onProgress, signal }: SourceContext): (holder: LockHolder | undefined) => void {
+  let reported: string | undefined;
+  return (holder) => {
+    signal?.throwIfAborted();
+    if (holder === undefined || holder.nonce === reported) return;
+    reported = holder.nonce;
+    onProgress?.({ type: 'waiting', pid: holder.pid, since: new Date(holder.since).toISOString() });
+  };
 }

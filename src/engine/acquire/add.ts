@@ -17,7 +17,6 @@ import type { AcquiredEngine, AcquireOptions } from './options.js';
 import { architectureOr, engineSystem, platformFor } from './platform.js';
 import { publishedReleases } from './published.js';
 import { releaseName } from './release.js';
-import { openHttp } from './sources/http.js';
 import { archiveName, releaseUrl, signedSums } from './sources/signed-sums.js';
 
 type Options = Omit<AcquireOptions, 'policy'>;
@@ -110,11 +109,10 @@ async function signedArtefacts(
   enginesDir: string,
   options: Options,
 ): Promise<ReadonlyMap<string, VendorArtefact>> {
-  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], signal } = options;
+  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'] } = options;
   const vendor = vendorOf(release.name, enginesDir);
-  const http = await openHttp(env);
   try {
-    const sums = await signedSums(http, releaseUrl(vendor, release, mirror), release, vendor, enginesDir, signal);
+    const sums = await signedSums(releaseUrl(vendor, release, mirror), release, vendor, enginesDir, options);
     return new Map(
       PLATFORMS.flatMap((platform) => {
         const file = archiveName(release, platform);
@@ -124,8 +122,6 @@ async function signedArtefacts(
     );
   } catch (error) {
     throw isNotFound(error) ? await noSuchRelease(release, error.message, options) : asQuorateError(error);
-  } finally {
-    await http.close();
   }
 }
 

@@ -23,7 +23,7 @@ export {
 export { type AcquireEvent, describeProgress } from './progress.js';
 export { isRateLimited, newestPublished, publishedChangelog } from './published.js';
 export { parseRelease, releaseName } from './release.js';
-export { openHttp } from './sources/http.js';
+export { openDownload } from './sources/http.js';
 export { RELEASES_FILE, reportedReleases, reportReleases, type StackReleases } from './stack-releases.js';
 export { carriedName, isProgramLocked, takeInEngine } from './transfer.js';
 export { type VerifiedEngine, verifyEngines } from './verify.js';

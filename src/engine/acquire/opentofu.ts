@@ -10,7 +10,7 @@ import { checksumMismatch, orDiskFull, SourceUnavailable } from './failures.js';
 import type { AcquireOptions } from './options.js';
 import { enginePlatform } from './platform.js';
 import { programFromConda } from './sources/conda.js';
-import { onMirror, openHttp } from './sources/http.js';
+import { onMirror } from './sources/http.js';
 import { unpackProgram } from './sources/unpack.js';
 import { download } from './sources/vendor.js';
 
@@ -81,12 +81,11 @@ export function assertOpenTofuPinned({ archives, conda }: OpenTofuRelease = OPEN
 }
 
 const fromVendor: Source = async ({ version, archives }, target, given) => {
-  const { env = process.env, platform = enginePlatform(), ...options } = given;
+  const { env = process.env, platform = enginePlatform() } = given;
   const file = `tofu_${version}_${platform}.zip`;
   const site = onMirror(env['QUORATE_ENGINE_MIRROR'], 'opentofu') ?? RELEASES;
   const archive = join(dirname(target), file);
-  const http = await openHttp(env);
-  const received = await download(http, `${site}/v${version}/${file}`, archive, options).finally(() => http.close());
+  const received = await download(`${site}/v${version}/${file}`, archive, given);
   requirePinned(file, archives[platform], received);
   await unpackProgram(archive, (name) => name === PROGRAM, target);
 };

@@ -1,12 +1,13 @@
 // What vendors publish beside their programs: the list of releases, and changelogs. Neither is signed.
 
+import { text as readText } from 'node:stream/consumers';
 import semver from 'semver';
 import * as z from 'zod';
 import { privateCaFix } from '../../lib/index.js';
 import { type EngineName, FINAL_VERSION, QuorateError, reasonOf } from '../../schema/index.js';
 import { asQuorateError, isNotFound } from './failures.js';
 import type { AcquireOptions } from './options.js';
-import { onMirror, openHttp } from './sources/http.js';
+import { onMirror, openDownload } from './sources/http.js';
 
 type Options = Pick<AcquireOptions, 'env' | 'mirror' | 'signal'>;
 
@@ -120,16 +121,15 @@ function tokenFor(url: string, env: NodeJS.ProcessEnv): string | undefined {
 }
 
 async function reading<T>(url: string, { env = process.env, signal }: Options, read: (text: string) => T): Promise<T> {
-  const http = await openHttp(env);
   try {
     if (!URL.canParse(url)) throw new Error(`${url} is not a URL`);
     // The token comes second, so that an expired one does no harm below the limit.
-    const { body } = await http.get(url, signal).catch((error: unknown) => {
+    const response = await openDownload(url, { env, signal }).catch((error: unknown) => {
       const token = tokenFor(url, env);
       if (!token || !isRateLimited(error)) throw error;
-      return http.get(url, signal, token);
+      return openDownload(url, { env, signal }, token);
     });
-    const text = await body.text();
+    const text = await readText(response);
     try {
       return read(text);
     } catch {
@@ -147,7 +147,5 @@ async function reading<T>(url: string, { env = process.env, signal }: Options, r
             'Check the network and HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a mirror that holds this file.'),
       { cause },
     );
-  } finally {
-    await http.close();
   }
 }

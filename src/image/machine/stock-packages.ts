@@ -1,7 +1,7 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { SshSession } from '../../channel/index.js';
-import { openHttp } from '../../engine/index.js';
+import { openDownload } from '../../engine/index.js';
 import { privateCaFix, sha256Of } from '../../lib/index.js';
 import { type Architecture, QuorateError, reasonOf, USUAL_ARCHITECTURE, USUAL_DEBIAN } from '../../schema/index.js';
 import { BASE_PACKAGES } from './base.js';
@@ -141,28 +141,23 @@ async function carried(path: string, sha256: string, cache: string, signal: Abor
   const file = join(cache, basename(path));
   if ((await sha256Of(file).catch(() => null)) === sha256) return file;
   await mkdir(cache, { recursive: true });
-  const http = await openHttp(process.env);
   const own = process.env['QUORATE_DEBIAN_MIRROR'];
   const failures: unknown[] = [];
-  try {
-    for (const site of own === undefined ? SITES : [own]) {
-      const draft = `${file}.draft-${process.pid}`;
-      try {
-        const { body } = await http.get(`${site}/pool/main/${path.replaceAll('+', '%2B')}`, signal);
-        await writeFile(draft, body);
-      } catch (error) {
-        signal.throwIfAborted();
-        failures.push(error);
-        continue;
-      }
-      const found = await sha256Of(draft);
-      if (found !== sha256)
-        throw new Error(`${site} has another ${basename(path)}: expected ${sha256}, received ${found}`);
-      await rename(draft, file);
-      return file;
+  for (const site of own === undefined ? SITES : [own]) {
+    const draft = `${file}.draft-${process.pid}`;
+    try {
+      const body = await openDownload(`${site}/pool/main/${path.replaceAll('+', '%2B')}`, { signal });
+      await writeFile(draft, body);
+    } catch (error) {
+      signal.throwIfAborted();
+      failures.push(error);
+      continue;
     }
-  } finally {
-    await http.close();
+    const found = await sha256Of(draft);
+    if (found !== sha256)
+      throw new Error(`${site} has another ${basename(path)}: expected ${sha256}, received ${found}`);
+    await rename(draft, file);
+    return file;
   }
   const fix = 'Check the network and HTTPS_PROXY, or set QUORATE_DEBIAN_MIRROR to a mirror that this host reaches.';
   const cause = failures.find(privateCaFix) ?? failures[0];

@@ -136,7 +136,7 @@ async function obtained(projectDir: string, environment: string, source: Source,
     return acceptableFor(names, { key, certificates, roots }, Date.now());
   }
   const certificates = certificatesOf(await readFile(resolve(projectDir, source.certificate ?? '')));
-  const key = textOf(await readFile(resolve(projectDir, source.key ?? '')));
+  const key = textOf(await readFile(resolve(projectDir, source.key ?? '')), 'the private key');
   return acceptableFor(names, { key, certificates, roots }, Date.now());
 }
 

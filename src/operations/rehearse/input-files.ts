@@ -27,7 +27,7 @@ export async function givenFile(path: string, what: string, largest = LARGEST_BY
   }
 }
 
-/** {@link givenFile} as text, in the encoding that it was saved with, and with line feeds as line ends. */
+/** {@link givenFile} as text, with line feeds as line ends. */
 export async function givenText(path: string, what: string, largest?: number): Promise<string> {
-  return textOf(await givenFile(path, what, largest)).replaceAll('\r\n', '\n');
+  return textOf(await givenFile(path, what, largest), path).replaceAll('\r\n', '\n');
 }

@@ -63,7 +63,7 @@ export async function serverSettings(
     const scheme = value.startsWith('file://') ? 'file://' : '';
     if (scheme === '' && !PATHS.includes(name)) return value;
     const bytes = await givenFile(from(value.slice(scheme.length)), name);
-    files.set(`/copy/${name}`, asSaved(bytes));
+    files.set(`/copy/${name}`, asSaved(bytes, name));
     return `${scheme}/copy/${name}`;
   };
   const lines = (attributes: Attributes) =>
@@ -106,8 +106,10 @@ export async function serverSettings(
 }
 
 /** A static key may be 32 raw bytes. Everything else is text, which engines read in UTF-8 only. */
-function asSaved(bytes: Buffer): Buffer {
-  return bytes.length === 32 ? bytes : Buffer.from(textOf(bytes).replaceAll('\r\n', '\n').trim());
+function asSaved(bytes: Buffer, name: string): Buffer {
+  return bytes.length === 32
+    ? bytes
+    : Buffer.from(textOf(bytes, `the file of ${name}`).replaceAll('\r\n', '\n').trim());
 }
 
 function unset(attribute: string, variable: string): never {

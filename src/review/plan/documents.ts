@@ -61,7 +61,7 @@ export function isPlanOrReview(value: unknown): value is JsonRecord {
 
 /** The text as JSON, or else the plans between its other lines, of which there is at least one. */
 function read(text: string): { readonly json?: unknown; readonly log?: readonly Found[] } {
-  const trimmed = text.replace(/^\uFEFF/, '').trim();
+  const trimmed = text.trim();
   if (trimmed === '') throw notAPlan('the input is empty');
   try {
     return { json: parseExact(trimmed) };

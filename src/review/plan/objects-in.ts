@@ -8,8 +8,8 @@ export interface Found {
   readonly label: string | null;
 }
 
-/** The time before each line of a raw log from GitHub. */
-const STAMP = /^\d{4}-\d\d-\d\dT[\d:.]+Z\s/;
+/** The byte-order mark of a file that was appended to another, and the time before each line of a raw log from GitHub. */
+const STAMP = /^\uFEFF?(?:\d{4}-\d\d-\d\dT[\d:.]+Z\s)?/;
 
 /** What Terragrunt puts before a line of Terraform: `12:00:00.000 STDOUT [app] terraform: `, or only `[app] `. */
 const LABEL = /^(?:(?:[\d:.]{8,15}\s+)?STDOUT\s+(?:\[([^\]\n]+)\]\s+)?(?:[^\s{]+:\s+)?|\[([^\]\n]+)\]\s+)(?=\{)/;
@@ -57,10 +57,9 @@ export function objectsIn(text: string): Objects {
   return { found, hasUnreadPlan: lines.some((part) => PLAN_BEGINS.test(part)) };
 }
 
-/** Skips time, project and byte order mark: files that were joined keep theirs. */
+/** Skips time and project. */
 function afterPrefix(text: string, at: number): { readonly begin: number; readonly label: string | null } {
-  const start = text[at] === '\uFEFF' ? at + 1 : at;
-  const stamped = start + (STAMP.exec(text.slice(start, start + 40))?.[0].length ?? 0);
+  const stamped = at + (STAMP.exec(text.slice(at, at + 40))?.[0].length ?? 0);
   const named = LABEL.exec(text.slice(stamped, stamped + LONGEST_LABEL));
   return { begin: stamped + (named?.[0].length ?? 0), label: named?.[1] ?? named?.[2] ?? null };
 }

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
+import { decodeText } from '../../lib/index.js';
 import { digestOf } from '../../schema/index.js';
 import { parseExact } from './exact.js';
 
@@ -50,7 +51,7 @@ function unpacked(bytes: Buffer): string | undefined {
 /** Text only when it is one: valid UTF-8 without control characters of binary formats. */
 function textOf(bytes: Buffer): string | undefined {
   if (!isUtf8(bytes)) return undefined;
-  const text = bytes.toString('utf8').replace(/^\uFEFF/, '');
+  const text = decodeText(bytes);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters tell binary data from text
   return /[\u0000-\u0008\u000e-\u001a]/.test(text) ? undefined : text;
 }

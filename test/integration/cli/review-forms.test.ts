@@ -37,6 +37,7 @@ describe('several plans in one file', () => {
       zipOf({ 'app.json': PLAN, 'db.json': PLAN, 'notes.json': '// none', 'code.zip': zipOf({ 'a.js': '' }) }),
       ['app', 'db'],
     ],
+    ['beside a binary file', zipOf({ 'a/p.json': PLAN, 'b/p.json': PLAN, '._p.json': '\0\u0005' }), ['a', 'b']],
   ])('are all read %s', async (_how, content, projects) => {
     expect(await projectsIn(content)).toEqual(projects);
   });
@@ -47,6 +48,7 @@ describe('several plans in one file', () => {
     ['one follows other output in its line', `${PLAN}\nworking... ${PLAN}\n`, 'only 1 of them'],
     ['one in an archive is cut off', zipOf({ 'a.json': PLAN, 'b.json': CUT }), 'b.json in '],
     ['one in an archive is empty', zipOf({ 'a.json': PLAN, 'b.json': '' }), 'b.json in '],
+    ['one in an archive has no mark', zipOf({ 'a.json': PLAN, 'b.json': Buffer.from(PLAN, 'utf16le') }), 'byte-order'],
   ])('get no verdict when %s', async (_how, content, message) => {
     await expect(projectsIn(content)).rejects.toThrow(message);
   });

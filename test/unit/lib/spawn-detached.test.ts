@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { identityOf, isAlive, minimalEnvironment, readLivePid, terminate } from '../../../src/lib/index.js';
+import { isAlive, minimalEnvironment, ownProcess, readLivePid, terminate } from '../../../src/lib/index.js';
 import { processesOf } from '../../support/drivers/processes-of.js';
 import { startScript, temporaryDir } from '../../support/lib/helpers.js';
 import { output } from './output.js';
@@ -83,10 +83,10 @@ test('when several callers start it at once, one process runs, and all are told 
   }
 });
 
-test('the claim of a caller that was killed blocks nobody, and no claim stays', async () => {
+test('the lock of a caller that was killed blocks nobody, and no lock stays', async () => {
   const dir = await temporaryDir();
-  const { pid, startTime = 0, bootId } = (await identityOf()) ?? {};
-  await writeFile(join(dir, `.child.pid.claim_${pid}_${startTime - 1}_${bootId}_0`), '');
+  const { pid, startTime, bootId, pidNamespace } = await ownProcess();
+  await symlink([pid, startTime - 1, bootId, pidNamespace, 'c0ffee', 0].join(','), join(dir, 'child.pid.lock'));
   await startScript(dir, IDLE);
   expect((await readdir(dir)).toSorted()).toEqual(['child.pid', 'err.log', 'out.log']);
 });

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ownProcess } from '../../../src/state/actor.js';
+import { ownProcess } from '../../../src/lib/index.js';
 import { DiskStore } from '../../../src/state/index.js';
 import { Child } from '../../support/state/child.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';

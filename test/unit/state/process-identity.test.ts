@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { ownProcess, processState } from '../../../src/state/actor.js';
+import { ownProcess, processState } from '../../../src/lib/index.js';
 
 test('a process is running, and counts as gone once it was killed, even while it is a zombie', async () => {
   // The shell's child is killed and never waited for: a zombie for as long as the shell sleeps.

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomically } from '../../../lib/index.js';
+import { textOf, writeFileAtomically } from '../../../lib/index.js';
 import { engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
 import { pluginRelease } from '../plugins/release.js';
 import { type LockEntry, readLock, sha256, vendorArtefact } from './lock-file.js';
@@ -50,7 +50,7 @@ export function readProjectLock(projectDir?: string): ProjectLock {
   if (!existsSync(path)) return { schema: 1, engines: [], plugins: [] };
   let text = '';
   try {
-    text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
+    text = textOf(readFileSync(path), 'it');
     return projectLock.parse(JSON.parse(text));
   } catch (cause) {
     throw new QuorateError(
@@ -64,7 +64,6 @@ export function readProjectLock(projectDir?: string): ProjectLock {
 
 function defectOf(text: string, cause: unknown): string {
   if (/^<{7} /m.test(text)) return 'it has an unresolved merge conflict';
-  if (text.includes('\0')) return 'it is not encoded in UTF-8';
   if (!(cause instanceof z.ZodError)) return reasonOf(cause);
   const [issue] = cause.issues;
   return `${issue?.path.join('.')}: ${issue?.message}`;

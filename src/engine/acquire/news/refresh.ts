@@ -5,7 +5,6 @@ import { knownEnginesDir } from '../lock/engines-dir.js';
 import { readLock } from '../lock/lock-file.js';
 import type { AcquireOptions } from '../options.js';
 import { type PublishedRelease, publishedChangelog, publishedReleases } from '../published.js';
-import { openHttp } from '../sources/http.js';
 import { archiveName, releaseUrl, signedSums } from '../sources/signed-sums.js';
 import { keepReleaseData, knownReleaseData, releaseDataFile } from './cached.js';
 import { missedBy, notesIn, supportedOf, withKnownFixes } from './digest.js';
@@ -75,26 +74,21 @@ async function fetchNews(name: EngineName, known: EngineNews, now: number, optio
 
 /** Lists are not signed, but the checksums of a release are: no release is recommended that the vendor has not signed. */
 async function requireSigned(name: EngineName, { supported }: EngineNews, options: Options): Promise<void> {
-  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], enginesDir = knownEnginesDir(), signal } = options;
+  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], enginesDir = knownEnginesDir() } = options;
   const vendor = readLock(enginesDir).vendors[name];
   if (vendor === undefined) {
     throw new QuorateError('QRT-ENGINE-LOCK', `engines/lock.json has no key of ${name}`, 'Restore engines/.');
   }
-  const http = await openHttp(env);
-  try {
-    for (const { newest: version } of supported) {
-      const release = { name, version };
-      const sums = await signedSums(http, releaseUrl(vendor, release, mirror), release, vendor, enginesDir, signal);
-      // The signed checksums of any other release would pass so far.
-      if (sums.has(archiveName(release, 'linux_amd64'))) continue;
-      throw new QuorateError(
-        'QRT-ENGINE-SIGNATURE',
-        `the signed checksums that were served for ${name}@${version} are not those of that release`,
-        'Nothing was kept. Check the mirror in use.',
-      );
-    }
-  } finally {
-    await http.close();
+  for (const { newest: version } of supported) {
+    const release = { name, version };
+    const sums = await signedSums(releaseUrl(vendor, release, mirror), release, vendor, enginesDir, options);
+    // The signed checksums of any other release would pass so far.
+    if (sums.has(archiveName(release, 'linux_amd64'))) continue;
+    throw new QuorateError(
+      'QRT-ENGINE-SIGNATURE',
+      `the signed checksums that were served for ${name}@${version} are not those of that release`,
+      'Nothing was kept. Check the mirror in use.',
+    );
   }
 }
 

@@ -10,7 +10,7 @@ import { type LockedPlugin, readProjectLock, recordInProject } from '../lock/pro
 import { notLocked } from '../lock/resolve.js';
 import type { AcquireOptions } from '../options.js';
 import { architectureOr } from '../platform.js';
-import { openHttp } from '../sources/http.js';
+import { downloadBytes } from '../sources/http.js';
 import { requireSignature } from '../sources/signature.js';
 import { unpackProgram } from '../sources/unpack.js';
 import { PLUGIN_RELEASES, type PluginRelease, pluginName, pluginProgram, pluginUrl } from './release.js';
@@ -89,16 +89,13 @@ const cachedPath = (sha256: string, options: Options): string => join(cacheOf(op
 
 /** Downloads a plugin into the cache. It must have the vendor's signature, and the lock's checksums if it is locked. */
 async function download(release: PluginRelease, architecture: Architecture, options: Options): Promise<LockedPlugin> {
-  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], enginesDir = knownEnginesDir(), signal } = options;
+  const { env = process.env, mirror = env['QUORATE_ENGINE_MIRROR'], enginesDir = knownEnginesDir() } = options;
   const program = pluginProgram(release, architecture);
   const file = `${program}.tar.gz`;
   const url = `${pluginUrl(release, mirror)}/${file}`;
   options.onProgress?.({ type: 'fetching', what: file });
-  const http = await openHttp(env);
-  const [archive, signature] = await Promise.all([
-    http.bytes(url, signal, LARGEST_ARCHIVE_BYTES),
-    http.bytes(`${url}.sig`, signal),
-  ]).finally(() => http.close());
+  const archive = await downloadBytes(url, options, LARGEST_ARCHIVE_BYTES);
+  const signature = await downloadBytes(`${url}.sig`, options);
   await requireSignature(file, archive, signature, vendorOf('openbao', enginesDir), enginesDir);
   const locked = lockedPlugin(release, architecture, options.projectDir);
   const sha256 = hexSha256(archive);

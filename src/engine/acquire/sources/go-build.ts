@@ -2,8 +2,7 @@ import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_p
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { writePidFile } from '../../../lib/index.js';
-import { hasCode } from '../../../schema/index.js';
+import { signalGroup, writePidFile } from '../../../lib/index.js';
 
 /** Lines of output kept for an error message. */
 const TAIL_LINES = 12;
@@ -87,9 +86,5 @@ async function follow(
 
 function killGroup({ pid, exitCode, signalCode }: ChildProcess, name: NodeJS.Signals): void {
   if (pid === undefined || exitCode !== null || signalCode !== null) return;
-  try {
-    process.kill(-pid, name);
-  } catch (error) {
-    if (!hasCode(error, 'ESRCH')) throw error;
-  }
+  signalGroup(pid, name);
 }

@@ -1,6 +1,6 @@
 import { type EngineName, type EngineRelease, isBefore } from '../../../schema/index.js';
 import type { Vendor } from '../lock/lock-file.js';
-import { type Http, onMirror } from './http.js';
+import { type DownloadOptions, downloadBytes, onMirror } from './http.js';
 import { requireSignature } from './signature.js';
 
 /** How a vendor names the files of a release. */
@@ -48,17 +48,16 @@ export function releaseUrl(vendor: Vendor, release: EngineRelease, mirror: strin
  *   wrong.
  */
 export async function signedSums(
-  http: Http,
   url: string,
   release: EngineRelease,
   vendor: Vendor,
   enginesDir: string,
-  signal: AbortSignal | undefined,
+  options: DownloadOptions,
 ): Promise<ReadonlyMap<string, string>> {
   const publication = PUBLICATIONS[release.name];
   const name = publication.sums(release.version);
-  const sums = await http.bytes(`${url}/${name}`, signal);
-  const signature = await http.bytes(`${url}/${name}${publication.signature}`, signal);
+  const sums = await downloadBytes(`${url}/${name}`, options);
+  const signature = await downloadBytes(`${url}/${name}${publication.signature}`, options);
   await requireSignature(name, sums, signature, vendor, enginesDir);
   const lines = sums.toString('utf8').split('\n');
   return new Map(lines.flatMap((line) => entryOf(line)));

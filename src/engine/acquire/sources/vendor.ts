@@ -8,7 +8,7 @@ import { checksumMismatch, orDiskFull, SourceUnavailable } from '../failures.js'
 import { readLock, type VendorArtefact } from '../lock/lock-file.js';
 import type { OnProgress } from '../progress.js';
 import { programName, releaseName } from '../release.js';
-import { type Http, openHttp, unreachable } from './http.js';
+import { type DownloadOptions, openDownload, unreachable } from './http.js';
 import { releaseUrl, signedSums } from './signed-sums.js';
 import type { Fetch } from './source.js';
 import { unpackProgram } from './unpack.js';
@@ -20,7 +20,7 @@ const FIX =
  * Downloads the vendor's release. Checks the signature of the checksum file, and the archive against it and the lock.
  */
 export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft) => {
-  const { entry, enginesDir, mirror, env, onProgress, signal } = context;
+  const { entry, enginesDir, mirror, onProgress } = context;
   const vendor = readLock(enginesDir).vendors[entry.name];
   if (vendor === undefined) {
     throw new SourceUnavailable(
@@ -30,41 +30,35 @@ export const fromVendor: Fetch<VendorArtefact> = async (context, artefact, draft
     );
   }
   const url = releaseUrl(vendor, entry, mirror);
-  const http = await openHttp(env);
-  try {
-    onProgress?.({ type: 'checking', what: `the signature of ${releaseName(entry)}` });
-    const sums = await signedSums(http, url, entry, vendor, enginesDir, signal);
-    const promised = sums.get(artefact.file) ?? 'none';
-    if (promised !== artefact.sha256) {
-      throw checksumMismatch(`${artefact.file} in the vendor's signed list`, artefact.sha256, promised, FIX);
-    }
-    const archive = join(draft.dir, artefact.file);
-    const received = await download(http, `${url}/${artefact.file}`, archive, { onProgress, signal });
-    if (received !== artefact.sha256) throw checksumMismatch(artefact.file, artefact.sha256, received, FIX);
-    const program = programName(entry.name);
-    await unpackProgram(archive, (name) => name === program, draft.program);
-    await rm(archive);
-  } finally {
-    await http.close();
+  onProgress?.({ type: 'checking', what: `the signature of ${releaseName(entry)}` });
+  const sums = await signedSums(url, entry, vendor, enginesDir, context);
+  const promised = sums.get(artefact.file) ?? 'none';
+  if (promised !== artefact.sha256) {
+    throw checksumMismatch(`${artefact.file} in the vendor's signed list`, artefact.sha256, promised, FIX);
   }
+  const archive = join(draft.dir, artefact.file);
+  const received = await download(`${url}/${artefact.file}`, archive, context);
+  if (received !== artefact.sha256) throw checksumMismatch(artefact.file, artefact.sha256, received, FIX);
+  const program = programName(entry.name);
+  await unpackProgram(archive, (name) => name === program, draft.program);
+  await rm(archive);
 };
 
 const SHOW_EVERY_BYTES = 5_000_000;
 
 /** Streams a file to disk and returns its SHA-256. */
 export async function download(
-  http: Http,
   url: string,
   target: string,
-  options: { readonly onProgress?: OnProgress | undefined; readonly signal?: AbortSignal | undefined },
+  options: DownloadOptions & { readonly onProgress?: OnProgress | undefined },
 ): Promise<string> {
-  const { body, headers } = await http.get(url, options.signal);
+  const response = await openDownload(url, options);
   const hash = createHash('sha256');
-  const length = Number(headers['content-length']);
+  const length = Number(response.headers['content-length']);
   const count = counter(basename(url), Number.isFinite(length) ? length : null, options.onProgress);
   try {
     await pipeline(
-      body,
+      response,
       new Transform({
         transform(chunk: Buffer, _, done) {
           hash.update(chunk);

@@ -104,7 +104,9 @@ export async function readSeal(
       const value = scheme === 'env' ? process.env[rest] : rest;
       // A path goes into a command, which sudo logs; some put the JSON of a key there instead.
       const bytes = isFile && !/[{\n]/.test(value ?? '') ? await fileAt(value ?? '') : Buffer.from(value ?? '');
-      if (bytes?.length) found[name] = type === 'static' && name === 'text' ? staticKey(bytes) : textOf(bytes).trim();
+      if (bytes?.length)
+        found[name] =
+          type === 'static' && name === 'text' ? staticKey(bytes) : textOf(bytes, `the seal's ${name}`).trim();
     }
     return found;
   };

@@ -1,6 +1,7 @@
+import type { IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Dispatcher } from 'undici';
-import { privateCaFix, proxyConnector } from '../../../lib/index.js';
+import { privateCaFix, siteRequest, tryParseJson } from '../../../lib/index.js';
 import { QuorateError, reasonOf } from '../../../schema/index.js';
 import { field } from '../../value/json.js';
 import type { GitHubContext } from './context.js';
@@ -8,6 +9,7 @@ import { type Forge, GITHUB } from './forge.js';
 
 const ATTEMPTS = 4;
 const TIMEOUT_MS = 20_000;
+const MAX_REDIRECTS = 20;
 const MINUTE_MS = 60_000;
 
 /** Longest wait before a retry. If GitHub asks for more, the job gives up and leaves the report as an artifact. */
@@ -40,7 +42,6 @@ export interface Page {
 /** The few calls of GitHub's REST API that a review needs; waits out rate limits and short failures. */
 export class GitHubClient {
   readonly #context: GitHubContext;
-  #agent: Dispatcher | undefined;
   readonly #wait: (ms: number) => Promise<unknown>;
 
   /** @param wait - waits between attempts; tests pass a function that returns at once */
@@ -75,9 +76,8 @@ export class GitHubClient {
         if (last) throw unreachable(this.forge.name, this.#context.apiUrl, error);
         return null;
       });
-      if (answer?.ok) {
-        const text = await answer.text();
-        return { body: text === '' ? null : parse(text), link: answer.headers.get('link') ?? '' };
+      if (answer !== null && (answer.statusCode ?? 0) < 300) {
+        return { body: await jsonOf(answer), link: String(answer.headers['link'] ?? '') };
       }
       const refused = answer === null ? null : await refusal(answer);
       const wait = answer === null || refused === null ? 500 * 2 ** attempt : waitOf(answer, refused, attempt);
@@ -86,14 +86,11 @@ export class GitHubClient {
     }
   }
 
-  async #once(method: string, path: string, body: unknown): Promise<Response> {
-    // Imported only here, because only posting needs undici.
-    const { Agent, buildConnector, fetch } = await import('undici');
-    this.#agent ??= new Agent({ connect: proxyConnector(buildConnector({})) });
+  async #once(method: string, path: string, body: unknown): Promise<IncomingMessage> {
     const { apiUrl, token } = this.#context;
-    const answer = await fetch(`${apiUrl}${path}`, {
+    return await siteRequest(new URL(`${apiUrl}${path}`), {
       method,
-      dispatcher: this.#agent,
+      redirects: MAX_REDIRECTS,
       signal: AbortSignal.timeout(TIMEOUT_MS),
       headers: {
         accept: 'application/vnd.github+json',
@@ -101,9 +98,8 @@ export class GitHubClient {
         ...(token === null ? {} : this.forge.headers(token)),
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      body: JSON.stringify(body),
     });
-    return answer as unknown as Response;
   }
 }
 
@@ -114,30 +110,26 @@ export class GitHubClient {
  * least a minute, and longer each time. A secondary limit may come without any header; then only its message shows that
  * it is not a refusal.
  */
-function waitOf(answer: Response, refused: GitHubRefusal, attempt: number): number | null {
-  if (!refused.limited) return answer.status >= 500 ? 500 * 2 ** attempt : null;
-  const after = Number(answer.headers.get('retry-after')) * 1000;
-  const reset = Number(answer.headers.get('x-ratelimit-reset')) * 1000 - Date.now();
-  const isUsedUp = answer.headers.get('x-ratelimit-remaining') === '0';
+function waitOf({ headers }: IncomingMessage, refused: GitHubRefusal, attempt: number): number | null {
+  if (!refused.limited) return refused.status >= 500 ? 500 * 2 ** attempt : null;
+  const after = Number(headers['retry-after']) * 1000;
+  const reset = Number(headers['x-ratelimit-reset']) * 1000 - Date.now();
+  const isUsedUp = headers['x-ratelimit-remaining'] === '0';
   const wait = after > 0 ? after : isUsedUp ? Math.max(reset, 1_000) : MINUTE_MS * 2 ** (attempt - 1);
   return wait > LONGEST_WAIT_MS ? null : wait;
 }
 
-async function refusal(answer: Response): Promise<GitHubRefusal> {
-  const message = field(parse(await answer.text()), 'message');
+async function refusal(answer: IncomingMessage): Promise<GitHubRefusal> {
+  const message = field(await jsonOf(answer), 'message');
   const text = typeof message === 'string' ? message : 'no reason given';
-  const { status, headers } = answer;
+  const { statusCode: status = 0, headers } = answer;
   const isLimited =
-    headers.has('retry-after') || headers.get('x-ratelimit-remaining') === '0' || /rate limit|abuse/i.test(text);
+    'retry-after' in headers || headers['x-ratelimit-remaining'] === '0' || /rate limit|abuse/i.test(text);
   return new GitHubRefusal(status, text, status === 429 || (status === 403 && isLimited));
 }
 
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
+async function jsonOf(answer: IncomingMessage): Promise<unknown> {
+  return tryParseJson(await readText(answer)) ?? null;
 }
 
 function unreachable(name: string, url: string, error: unknown): QuorateError {

@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../../lib/index.js';
 import { canonical } from '../../value/equal.js';
 import { isRecord, type JsonRecord } from '../../value/json.js';
 
@@ -32,20 +33,11 @@ export interface Statement {
 
 /** Reads a policy document from text or JSON; undefined for anything else. */
 export function parsePolicy(value: unknown): readonly Statement[] | undefined {
-  const document = typeof value === 'string' ? parsed(value) : value;
+  const document = typeof value === 'string' ? tryParseJson(value) : value;
   if (!isRecord(document) || !('Statement' in document)) return undefined;
   const statements = asList(document['Statement']);
   if (!statements.every(isRecord)) return undefined;
   return statements.map(parseStatement);
-}
-
-function parsed(text: string): unknown {
-  if (!text.trimStart().startsWith('{')) return undefined;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function parseStatement(raw: JsonRecord): Statement {

@@ -89,7 +89,7 @@ describe('quorate review', () => {
     expect(stderr).toContain(message);
   });
 
-  test.concurrent('reads a plan in any encoding, compressed or inside a log, with the same result', async () => {
+  test.concurrent('reads a plan in UTF-8 or UTF-16, compressed or inside a log, with the same result', async () => {
     const text = realPlanText('update');
     const line = JSON.stringify(JSON.parse(text));
     const { stdout: expected } = await review(['update.json']);
@@ -97,7 +97,6 @@ describe('quorate review', () => {
     const forms: Readonly<Record<string, Buffer | string>> = {
       'as it is': text,
       'in UTF-16 with a mark': wide('\ufeff'),
-      'in UTF-16 without one': wide(''),
       'in big-endian UTF-16': wide('\ufeff').swap16(),
       compressed: gzipSync(text),
       'between the lines of a wrapper': `[command]/usr/bin/terraform-bin show -json p\n${line}\n::debug::exitcode: 0\n`,
@@ -108,6 +107,7 @@ describe('quorate review', () => {
       const piped = await review([], form);
       expect(piped.stdout, `${name}: ${piped.stderr}`).toBe(expected);
     }
+    expect((await review([], wide(''))).stderr).toContain('QRT-ENCODING');
     write('plan.json.gz', gzipSync(text));
     expect((await review(['plan.json.gz'])).stdout).toBe(expected);
   });

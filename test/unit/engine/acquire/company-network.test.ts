@@ -5,7 +5,8 @@ import { type AddressInfo, connect, type Server } from 'node:net';
 import { pipeline } from 'node:stream';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { acquireOpenTofu, openHttp, refreshReleaseData } from '../../../../src/engine/index.js';
+import { downloadBytes } from '../../../../src/engine/acquire/sources/http.js';
+import { acquireOpenTofu, refreshReleaseData } from '../../../../src/engine/index.js';
 import { nodeProgram } from '../../../../src/image/index.js';
 import { carriedPackages } from '../../../../src/image/machine/stock-packages.js';
 import { createServerIdentity } from '../../../../src/provider/protocol/certificate.js';
@@ -43,8 +44,7 @@ async function proxyTo(sitePort: number, blockedHost?: string) {
 }
 
 async function download(url: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
-  const http = await openHttp(env);
-  return String(await http.bytes(url, undefined).finally(() => http.close()));
+  return String(await downloadBytes(url, { env }));
 }
 
 test('a private CA is named as the cause by every download, and by the store', async () => {
@@ -91,13 +91,15 @@ test("a download verifies the site's certificate through the proxy, and bypasses
   }
 });
 
-test('closing the client ends its connection to a proxy that does not answer', async () => {
+test('aborting a download ends its connection to a proxy that does not answer', async () => {
   const proxy = createServer();
-  const http = await openHttp({ HTTPS_PROXY: `127.0.0.1:${await listening(proxy)}` });
-  const failing = expect(http.bytes(await untrustedSite(), undefined)).rejects.toThrow();
+  const env = { HTTPS_PROXY: `127.0.0.1:${await listening(proxy)}` };
+  const abort = new AbortController();
+  const failing = expect(downloadBytes(await untrustedSite(), { env, signal: abort.signal })).rejects.toThrow();
   const [, socket] = await once(proxy, 'connect');
   socket.resume();
-  await Promise.all([http.close(), failing]);
+  abort.abort();
+  await failing;
   await expect.poll(() => socket.readableEnded, { timeout: 15_000 }).toBe(true);
   socket.destroy();
 });
