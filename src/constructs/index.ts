@@ -78,5 +78,6 @@ export {
   type TransitSealProps,
 } from './seal.js';
 export type { HsmKeyProps, PeerSealProps } from './seal-peers.js';
+export type { ServiceProps } from './service.js';
 export { shareHolders } from './share-holders.js';
 export { type RetentionProps, Snapshots } from './snapshots.js';

@@ -4,7 +4,7 @@ import { type Signer, WorkingStore } from '../custody/index.js';
 import { LocalDriver, type MachineDriver } from '../drivers/index.js';
 import { ignoreDotQuorate } from '../lib/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import { PLATFORMS, type PlatformClient, readPlatform, type Site, writeSite } from '../platforms/index.js';
+import { PLATFORMS, type PlatformClient, readPlatform, type SetUp, type Site, writeSite } from '../platforms/index.js';
 import { SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import { signerOf, storeOf } from './open-store.js';
@@ -24,6 +24,8 @@ export interface Environment {
   platformClient(): Promise<PlatformClient>;
   /** How Prometheus finds the machines by itself; null when it needs a list of them. */
   discovery(): Promise<Discovery | null>;
+  /** What its platform gives the service, backups and recovery kits. */
+  setUp(): Promise<SetUp>;
   /** The client that the environment would have at this site. */
   clientAt(site: Site): Promise<PlatformClient>;
   /** Records where the machines are; null for the local host. */
@@ -66,6 +68,7 @@ export function openEnvironment(projectDir: string, name: string, platforms = PL
     driver,
     platformClient,
     discovery: () => platform().then((found) => found.platform.discovery(name, found.site)),
+    setUp: () => platform().then((found) => found.platform.setUp(found.site)),
     clientAt: async (site) => {
       const found = platforms.find(({ type }) => type === site.type);
       if (!found) throw new Error(`there is no platform ${site.type}`);

@@ -1,14 +1,15 @@
 import * as z from 'zod';
-import type { ImageForm } from '../schema/index.js';
+import type { ImageForm, SealConfiguration } from '../schema/index.js';
 import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
 import { aws } from './aws/platform.js';
 import { azure } from './azure/platform.js';
+import { siteIn } from './declared.js';
 import { google } from './google/platform.js';
 import { hosts } from './hosts/platform.js';
 import { local } from './local/platform.js';
 import { eraseRecords } from './machine-registry.js';
 import { machines } from './machines/platform.js';
-import type { Account, Images, Platform, Site } from './platform.js';
+import type { Account, Images, KeyService, Platform, SetUp, Site } from './platform.js';
 import type { PlatformType } from './resources/index.js';
 
 const BY_TYPE: Record<PlatformType, Platform> = { local, ec2: aws, machines, hosts, azure, google };
@@ -73,3 +74,17 @@ export async function accountOf(types: readonly string[] = [], site?: Site | nul
 
 /** The only account that Quorate puts images into. */
 export const imageAccount = aws.account;
+
+/** What the platform of a stack gives the set-up. @param configuration content of its `cdk.tf.json` */
+export function setUpOfStack(configuration: unknown): Promise<SetUp> {
+  const site = siteIn(configuration) ?? { type: 'local' };
+  return BY_TYPE[site.type].setUp(site);
+}
+
+/** The same for `quorate_service` and `quorate_backup_server`, which were released without a site and mean servers. */
+export const setUpOfResources = (): Promise<SetUp> => hosts.setUp({ type: 'hosts', services: true });
+
+/** The key service of this seal, on whichever platform the cluster runs; undefined if it belongs to none. */
+export function keyServiceOf({ type }: SealConfiguration): KeyService | undefined {
+  return PLATFORMS.flatMap(({ keyService }) => keyService ?? []).find(({ seal }) => seal === type);
+}

@@ -1,6 +1,7 @@
 // Reads from the `cdk.tf.json` of a stack where its nodes, its service and its backups are.
 import * as z from 'zod';
-import { type Host, hasPortBlock, host, ipOf } from '../schema/index.js';
+import { anySite, type Host, hasPortBlock, host, ipOf, sshHostKey } from '../schema/index.js';
+import type { ServicePlacement } from './platform.js';
 
 /** The stack omits these when they are null. */
 const UNSET = { user: null, port: null, host_key: null, identity_file: null };
@@ -10,6 +11,23 @@ const withDefaults = <T>(schema: z.ZodType<T>) => z.preprocess((given) => ({ ...
 function resourceIn(configuration: unknown, type: string, name: string): Record<string, unknown> | undefined {
   const resource = z.object({ [type]: z.object({ [name]: z.looseObject({}) }) });
   return z.object({ resource }).safeParse(configuration).data?.resource[type]?.[name];
+}
+
+/** Undefined for the local host. */
+export function siteIn(configuration: unknown) {
+  const site = anySite.pick({ type: true }).loose();
+  return site.safeParse(resourceIn(configuration, 'quorate_operator', 'operator')?.['site']).data;
+}
+
+const placement = z.object({
+  host: withDefaults(host.extend({ host_key: sshHostKey })),
+  servers: z.array(withDefaults(host.extend({ ip: z.ipv4() }))),
+  source_address: z.string().nullable().default(null),
+});
+
+/** Undefined without a declared service. */
+export function serviceIn(configuration: unknown): ServicePlacement | undefined {
+  return placement.optional().parse(resourceIn(configuration, 'quorate_service', 'service'));
 }
 
 /** The operations host and the backup server. */

@@ -3,12 +3,16 @@ export {
   imageAccount,
   imagesOf,
   isRemote,
+  keyServiceOf,
   PLATFORMS,
   readPlatform,
+  setUpOfResources,
+  setUpOfStack,
   stockMachines,
   writeSite,
 } from './choose.js';
 export type { Faults, Hosting, ListedMachine, Machine, PlatformClient, ServerFindings, Stray } from './client.js';
-export { hostsIn, outsideHostsIn, serversIn } from './declared.js';
+export { hostsIn, outsideHostsIn, serversIn, serviceIn } from './declared.js';
 export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
+export { serviceUnit } from './service-unit.js';

@@ -1,10 +1,20 @@
+import type { Readable } from 'node:stream';
 import type * as z from 'zod';
+import type { WorkingStore } from '../custody/index.js';
 import type { MachineDriver } from '../drivers/index.js';
+import type { EngineIdentity } from '../engine/index.js';
 import type { BakeSources } from '../image/index.js';
 import type { Discovery } from '../monitoring/index.js';
-import type { Architecture, ImageForm, StoreBucket } from '../schema/index.js';
-import type { ConfigOf, quorateImage, quoratePreflight } from '../schema/resources/index.js';
-import type { EnvironmentStore } from '../state/index.js';
+import type { Architecture, ImageForm, SealConfiguration, SnapshotManifest, StoreBucket } from '../schema/index.js';
+import type {
+  ConfigOf,
+  quorateBackupServer,
+  quorateImage,
+  quoratePreflight,
+  quorateService,
+} from '../schema/resources/index.js';
+import type { SnapshotDir } from '../snapshots/index.js';
+import type { EnvironmentStore, SshLocation, StoreLocation } from '../state/index.js';
 import type { PlatformClient } from './client.js';
 import type { PlatformResources } from './resources/index.js';
 
@@ -35,6 +45,10 @@ export interface Platform<P extends Site = Site> {
   discovery(environment: string, site: P): Discovery | null;
   /** Null for a platform without quotas and permissions. */
   readonly account: (() => Promise<Account>) | null;
+  /** What it gives the cluster's service, backups and recovery kits at this site. */
+  setUp(site: P): Promise<SetUp>;
+  /** Null for a platform without a key service of its own. */
+  readonly keyService: KeyService | null;
 }
 
 /** Where an environment's machines are, as its store records it. Not secret. */
@@ -149,4 +163,144 @@ export interface StoredObject {
   readonly id: string;
   /** Region of its provider. */
   readonly region: string;
+}
+
+/** A key service that the platform's machines use with their own identity. Clusters elsewhere use it with credentials. */
+export interface KeyService {
+  /** No other platform has the same. */
+  readonly seal: SealConfiguration['type'];
+  /** Lets an engine in the sandbox use the key with the operator's cloud login; null where only the machines can use it. */
+  readonly operatorIdentity: ((seal: SealConfiguration) => Promise<EngineIdentity>) | null;
+}
+
+/** What the cluster's set-up asks of a platform (decision 080). A part that the platform does not offer is null. */
+export interface SetUp {
+  /** Without one, people install the service with `quorate heal --install`. */
+  readonly serviceMachine: ((context: SetUpContext, placement: ServicePlacement) => ServiceMachine) | null;
+  /** Without one, copies go to the stack's `copyTo`, or to storage that the platform's constructs declare. */
+  readonly backupPlace: ((context: SetUpContext, declared: DeclaredBackups) => BackupPlace) | null;
+  /** Without it, a restore from kits asks only the old store and the addresses of the old nodes. */
+  readonly remains: ((stack: LostStack) => Remains) | null;
+  /** Whether a deploy can create the environment again although its store and its Terraform state are lost. */
+  readonly canRebuild: boolean;
+  /** One task for each account on its machines that has one of these names and can still be used. Changes nothing. */
+  openAccounts(context: SetUpContext, names: readonly string[], service?: ServicePlacement): Promise<readonly string[]>;
+}
+
+export interface SetUpContext {
+  readonly environment: Pick<ClientOwner, 'name' | 'store' | 'paths'> & { readonly working: WorkingStore };
+  readonly signal: AbortSignal;
+  readonly progress: (line: string) => void;
+  readonly warn: (summary: string, detail: string) => void;
+}
+
+/** The attributes of `quorate_service` that a stack specifies literally. */
+export type Service = Omit<ConfigOf<(typeof quorateService)['attributes']>, 'bake'>;
+/** Those of them that say where the service runs, and how it reaches the nodes. */
+export type ServicePlacement = Pick<Service, 'host' | 'servers' | 'source_address'>;
+export type DeclaredBackups = ConfigOf<(typeof quorateBackupServer)['attributes']>;
+
+/** A machine outside the cluster that runs the service, and the place of the store and the state that it uses. */
+export interface ServiceMachine {
+  /** For messages: the machine, and the service's account on it. */
+  readonly name: string;
+  readonly user: string;
+  /** Where operators find store and state. */
+  readonly locations: SharedLocations;
+  /** Whether a store or a state is at that place, by any login. */
+  keeps(location: StoreLocation | undefined): boolean;
+  /** Gives the operator access to that place. */
+  admitOperator(): Promise<void>;
+  /** Tells a person how to give colleagues the same. */
+  readonly admitColleagues: string;
+  /**
+   * Installs the service with its own access to the nodes, calls `start`, and removes what only `prior` needs. After a
+   * failure only `prior` is left, because the state still has it (law 16). Can be repeated.
+   */
+  install(software: ServiceSoftware, start: () => Promise<void>, prior: ServicePlacement | null): Promise<void>;
+  /** Whether it has this software, runs if it should, and reaches the nodes. Changes nothing. */
+  isInstalled(software: ServiceSoftware, shouldRun: boolean): Promise<boolean>;
+  /** Store and state stay. A machine that does not answer causes a warning. */
+  remove(): Promise<void>;
+  /** Runs Quorate as the service would, and returns its last line. @throws QuorateError `QRT-SET-UP` */
+  run(args: readonly string[]): Promise<string>;
+  /** Calls `work` unless it has succeeded on this machine with the same value. */
+  once(name: string, value: unknown, work: () => Promise<void>): Promise<void>;
+  /** Starts a service that the installation has stopped. */
+  resume(): Promise<void>;
+  /** Starts the service anew, and from now on at every boot. */
+  restart(): Promise<void>;
+  /** Replaces the service's credentials, and ends their sessions. An interruption may lock it out until this is repeated. */
+  replaceKey(): Promise<void>;
+}
+
+export type SharedLocations = Readonly<Record<'store' | 'state', SshLocation>>;
+
+/** What the service consists of on every platform. Names of files are relative, without line breaks and backslashes. */
+export interface ServiceSoftware {
+  /** Quorate's arguments, for `serviceUnit`. */
+  readonly args: readonly string[];
+  /** A checksum of the programs for all architectures. */
+  digest(): Promise<string>;
+  /** `bin/node`, `bin/tofu`, and the package in `quorate/`. */
+  programs(architecture: Architecture): Promise<readonly ServiceFile[]>;
+  /** The files in `.quorate/images/` of its project. */
+  image(architecture: Architecture): Promise<readonly ServiceFile[]>;
+  /** The other files of its project, by name. Those in `urls/` are secret. @param locations as the service reaches them */
+  settings(locations: SharedLocations): Promise<Readonly<Record<string, string>>>;
+}
+
+export interface ServiceFile {
+  readonly name: string;
+  readonly mode: number;
+  readonly bytes: number;
+  readonly sha256: string;
+  readonly open: () => Readable;
+}
+
+/** A place for the copies of snapshots, in which the nodes can add and read, and neither change nor delete. */
+export interface BackupPlace {
+  /** Then closes `prior`, if that is another place. After a failure only `prior` is left (law 16). Can be repeated. */
+  install(prior: DeclaredBackups | null): Promise<void>;
+  /** Whether it is as a deploy leaves it. Changes nothing. */
+  isInstalled(): Promise<boolean>;
+  /** The copies stay. A place that does not answer causes a warning. */
+  remove(): Promise<void>;
+}
+
+/** The stack of an environment that may have lost its store. */
+export interface LostStack {
+  readonly project: string;
+  readonly name: string;
+  /** Content of its `cdk.tf.json`. */
+  readonly configuration: unknown;
+}
+
+/** What the operator's own logins find of an environment, without its store. */
+export interface Remains {
+  /** For the plan of a restore: what the first deploy creates, and what the last one does for the service, if there is one. */
+  readonly steps: { readonly machines: string; readonly service: string | undefined };
+  /** Those in the stack's {@link BackupPlace}; null if it has none. */
+  backups(clusterId: string): Promise<Backups | null>;
+  /** Looks where the {@link ServiceMachine} keeps the store. Null if it is not there, and `recorded` is another place. */
+  findStore(
+    recorded: StoreLocation | undefined,
+  ): Promise<{ readonly location: string; readonly exists: boolean } | null>;
+  /** The addresses of machines with an old node. @param created the addresses of new nodes, which do not count */
+  findNodes(members: readonly string[], created: readonly string[]): Promise<readonly string[]>;
+}
+
+/** A cluster's backups, read without its store. */
+export interface Backups {
+  readonly location: string;
+  /** Newest first. */
+  list(): Promise<readonly SnapshotManifest[]>;
+  archive(manifest: SnapshotManifest): Promise<Readable>;
+  /**
+   * Keeps all backups out of reach of the restored cluster's retention, and returns where. Can be repeated.
+   *
+   * @param scratch has the snapshot to restore, and room for one more
+   */
+  preserve(manifest: SnapshotManifest, scratch: SnapshotDir): Promise<string>;
+  close?(): Promise<void>;
 }

@@ -4,21 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { azureToken } from '../cloud-clients/azure/index.js';
-import { googleToken } from '../cloud-clients/google/index.js';
 import { readPeerSeal } from '../cluster/index.js';
 import { bundle, masterKey, sealCredentials, staticSealKeys } from '../custody/index.js';
-import {
-  azureIdentity,
-  type EngineIdentity,
-  googleIdentity,
-  identityServer,
-  pluginStanzas,
-  type SealSecrets,
-  sealStanza,
-  transitServer,
-} from '../engine/index.js';
+import { identityServer, pluginStanzas, type SealSecrets, sealStanza, transitServer } from '../engine/index.js';
 import { type Environment, sealTokenFor } from '../environment/index.js';
+import { keyServiceOf } from '../platforms/index.js';
 import type { Endpoint } from '../protocol/sandbox/network.js';
 import { endpointIn, KEYS } from '../protocol/sandbox/network.js';
 import {
@@ -50,18 +40,14 @@ export interface SealAccess extends Pick<SandboxSettings, 'keys' | 'variables'> 
   readonly servers?: readonly Opening[];
 }
 
-/** A token of the operator is valid for at least ten minutes when it is handed out. */
-const TOKEN_MS = 9 * 60_000;
 const NONE = { token: undefined, keys: [] };
 const OWN_SERVER = { address: '127.0.0.1', port: CREDENTIALS_PORT };
 
 /** @throws QuorateError `QRT-FENCE` for a seal that only the machines can use */
 export function assertUsable(seal: SealConfiguration): void {
-  if (
-    SEALS[seal.type].endpoints &&
-    (seal.type !== 'awskms' || seal.credentials_id || existsSync(seal.credentials_file ?? ''))
-  )
-    return;
+  const file = credentialsFileOf(seal);
+  const hasCredentials = file ? existsSync(file) : identityService(seal)?.operatorIdentity !== null;
+  if (SEALS[seal.type].endpoints && hasCredentials) return;
   throw new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key: only the machines have access to it`,
@@ -71,7 +57,7 @@ export function assertUsable(seal: SealConfiguration): void {
 
 /** The error for an engine that could not use the key as the operator; null if the seal has other credentials. */
 export function deniedToOperator(seal: SealConfiguration, cause: NotServing): QuorateError | null {
-  if (!usesOperator(seal)) return null;
+  if (!identityService(seal)?.operatorIdentity) return null;
   return new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key with your cloud login: ${cause.reason}`,
@@ -80,8 +66,14 @@ export function deniedToOperator(seal: SealConfiguration, cause: NotServing): Qu
   );
 }
 
-function usesOperator(seal: SealConfiguration) {
-  return SEALS[seal.type].operatorNeeds !== null && !credentialsIdOf({ seal });
+/** The platform's key service, if the machines use it with their identity because the seal has no credentials. */
+function identityService(seal: SealConfiguration) {
+  return credentialsIdOf({ seal }) || credentialsFileOf(seal) ? undefined : keyServiceOf(seal);
+}
+
+/** Stored credentials take precedence. */
+function credentialsFileOf(seal: SealConfiguration): string | undefined {
+  return 'credentials_file' in seal && !seal.credentials_id ? seal.credentials_file : undefined;
 }
 
 /** The addresses outside the sandbox that the seal needs. */
@@ -101,8 +93,8 @@ export async function sealAccess(
   manifest: SnapshotManifest,
   inMemory: string,
 ): Promise<SealAccess> {
-  if (usesOperator(seal)) {
-    const identity = operatorIdentity(seal);
+  const identity = await identityService(seal)?.operatorIdentity?.(seal);
+  if (identity) {
     const servers = [{ ...OWN_SERVER, server: identityServer(identity, () => undefined) }];
     return { secrets: NONE, variables: identity.variables, servers };
   }
@@ -137,8 +129,7 @@ export async function machineSealAccess(
   manifest: SnapshotManifest,
   transitAt: Endpoint,
 ): Promise<MachineSealAccess> {
-  if (usesOperator(seal) || (seal.type === 'awskms' && !seal.credentials_file && !seal.credentials_id))
-    return { secrets: NONE, identity: true };
+  if (identityService(seal)) return { secrets: NONE, identity: true };
   assertUsable(seal);
   if (seal.type !== 'peers') return { ...(await storedAccess(environment, seal)), identity: false };
   const { secrets, keys, token } = await peerKeys(environment, manifest, transitAt);
@@ -153,23 +144,10 @@ async function storedAccess(environment: Environment, seal: SealConfiguration): 
     const serverCa = bundle((await signer.authorities()).server);
     return { secrets: { ...NONE, token: await sealTokenFor(environment, 'drill') }, serverCa };
   }
-  if (seal.type === 'awskms' && !seal.credentials_id) {
-    return { secrets: { ...NONE, credentials: await readFile(seal.credentials_file ?? '', 'utf8') } };
-  }
+  const file = credentialsFileOf(seal);
+  if (file) return { secrets: { ...NONE, credentials: await readFile(file, 'utf8') } };
   const id = credentialsIdOf({ seal });
   return { secrets: { ...NONE, credentials: id && (await sealCredentials(working, id)) } };
-}
-
-/** The operator's own login takes the place of the machines' identity. On Azure it is only used for Key Vault. */
-function operatorIdentity(seal: SealConfiguration): EngineIdentity {
-  const lasting = async (token: Promise<string>) => ({ token: await token, expires: Date.now() + TOKEN_MS });
-  if (seal.type === 'gcpckms') return googleIdentity(seal.project, 'operator', () => lasting(googleToken()));
-  if (seal.type !== 'azurekeyvault') throw new Error(`no cloud login is implemented for the seal ${seal.type}`);
-  return azureIdentity(seal.client_id ?? '', async (resource) => {
-    if (!/^https:\/\/(vault|managedhsm)\./.test(resource))
-      throw new Error('the sandbox only gets tokens for Key Vault');
-    return await lasting(azureToken(resource, process.env['ARM_SUBSCRIPTION_ID']));
-  });
 }
 
 /**
@@ -206,7 +184,7 @@ export function settingsOf(
   const paths = { serverCa: '/copy/server-ca.pem', sealCa: '/copy/seal-ca.pem' };
   const credentials = { text: secrets.credentials, file: '/copy/credentials' };
   const inside =
-    seal.type === 'awskms' && seal.credentials_file ? { ...seal, credentials_file: credentials.file } : seal;
+    'credentials_file' in seal && seal.credentials_file ? { ...seal, credentials_file: credentials.file } : seal;
   const stanza = state === 'left' ? '' : sealStanza(inside, { ...secrets, ...paths, credentials }, state === 'leaving');
   const mounted = plugins.map((plugin) => ({ ...plugin, file: join(pluginsAt, basename(plugin.file)) }));
   return {

@@ -1,7 +1,7 @@
 // What a plan shows of the stack's features.
 import * as z from 'zod';
 import type { CommandIO } from '../../lib/index.js';
-import type { Service } from '../../operations/set-up/service-layout.js';
+import type { Service } from '../../platforms/index.js';
 import { quorateCluster, quorateOperator, quorateService } from '../../schema/resources/index.js';
 import { changesIn } from '../../terraform/plan-changes.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';

@@ -2,7 +2,7 @@
 import { debuglog } from 'node:util';
 import { environmentOf } from '../../environment/index.js';
 import { withDeployLock } from '../../operations/heal/busy.js';
-import type { Service } from '../../operations/set-up/service-layout.js';
+import type { Service } from '../../platforms/index.js';
 import type { Review } from '../../review/index.js';
 import type { Applied } from '../../terraform/apply.js';
 import type { DeletedServers } from '../../terraform/generations.js';

@@ -3,8 +3,9 @@ import { environmentOf, findProjectDir, locationsOf } from '../../environment/in
 import { type CommandIO, interruptible, isCi } from '../../lib/index.js';
 import { readRecovery } from '../../operations/backup/recovery.js';
 import { finishSetUp } from '../../operations/set-up/finish.js';
-import { isOnHost, layoutOf, movedLocations, type Service } from '../../operations/set-up/service-layout.js';
+import { machineOf, movedLocations } from '../../operations/set-up/service.js';
 import { readStack } from '../../operations/store/stack.js';
+import type { Service, ServiceMachine } from '../../platforms/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { configurationStacks } from '../../terraform/configuration-stacks.js';
 import type { StackPlan } from '../../terraform/stack-plan.js';
@@ -18,16 +19,17 @@ import { plannedService } from './planned-resources.js';
  *
  * @throws QuorateError `QRT-SET-UP` if this deploy could not move it
  */
-export function unfinishedService(io: CommandIO, plan: StackPlan): Service | null {
+export async function unfinishedService(io: CommandIO, plan: StackPlan): Promise<Service | null> {
   const service = plannedService(plan);
   if (!service) return null;
-  const projectDir = findProjectDir(io.cwd);
-  if (movedLocations(projectDir, service).isComplete)
-    return !isCi(io) && hasStateElsewhere(projectDir, service) ? service : null;
+  const context = contextOf(io, service);
+  const machine = await machineOf(context, service);
+  if (movedLocations(context, machine).isComplete)
+    return !isCi(io) && hasStateElsewhere(findProjectDir(io.cwd), service, machine) ? service : null;
   const refusal = (why: string, fix: string) =>
     new QuorateError(
       'QRT-SET-UP',
-      `store and state cannot move to ${service.host.address}: ${why}`,
+      `store and state cannot move to ${machine.name}: ${why}`,
       `Nothing was changed. ${fix}`,
     );
   if (isCi(io))
@@ -36,22 +38,26 @@ export function unfinishedService(io: CommandIO, plan: StackPlan): Service | nul
   throw refusal('the stack has a remote backend', 'Remove `operationsHost`, and use `quorate heal --install`.');
 }
 
+function contextOf({ cwd, note }: CommandIO, { environment }: Service) {
+  const warn = (summary: string, detail: string) => note(`Warning: ${summary}\n${detail}`);
+  return { environment: environmentOf(cwd, environment), signal: new AbortController().signal, progress: note, warn };
+}
+
 /** Whether a configuration stack is new, or its move was interrupted. */
-function hasStateElsewhere(projectDir: string, service: Service): boolean {
+function hasStateElsewhere(projectDir: string, service: Service, machine: ServiceMachine): boolean {
   const { states } = locationsOf(projectDir);
   return configurationStacks(projectDir).some(
-    ({ name, stateWith }) => stateWith === service.environment && !isOnHost(states[name], service),
+    ({ name, stateWith }) => stateWith === service.environment && !machine.keeps(states[name]),
   );
 }
 
 /** Finishes the set-up. Returns the lines about what only people can do, which also matter after a failure. */
 export async function finishDeploy(io: CommandIO, service: Service, plan: StackPlan) {
-  const { environment: name, host } = service;
+  const { environment: name } = service;
   const todo: string[] = [];
-  const warn = (summary: string, detail: string) => io.note(`Warning: ${summary}\n${detail}`);
+  const context = contextOf(io, service);
   const failure = await interruptible(async (signal) => {
-    const context = { environment: environmentOf(io.cwd, name), signal, progress: io.note, warn };
-    await finishSetUp(context, service, readStack({ ...plan, name }));
+    await finishSetUp({ ...context, signal }, service, readStack({ ...plan, name }));
     return null;
   }).catch((error: unknown) => String(error));
   // Last, so that the run that finishes an interrupted set-up names the files.
@@ -60,9 +66,10 @@ export async function finishDeploy(io: CommandIO, service: Service, plan: StackP
       `Export the shares, which has failed: ${reasonOf(error)}`,
     ])),
   );
-  if (movedLocations(findProjectDir(io.cwd), service).store) {
-    todo.unshift(`Commit cdktf.json: the store is now on ${host.address}.`);
-    todo.push(`For each colleague's account, run on ${host.address}: sudo gpasswd --add NAME ${layoutOf(name).group}`);
+  const machine = await machineOf(context, service);
+  if (movedLocations(context, machine).store) {
+    todo.unshift(`Commit cdktf.json: the store is now on ${machine.name}.`);
+    todo.push(machine.admitColleagues);
   }
   todo.push(`Work through \`npx quorate doctor ${name}\`.`);
   return { failure, lines: ['\nWhat is left for people:', ...todo.map((line) => `  ${line}`)] };

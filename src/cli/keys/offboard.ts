@@ -16,8 +16,7 @@ import {
   writeOffboarding,
 } from '../../operations/offboard/record.js';
 import { type OffboardingContext, rotateAfter } from '../../operations/offboard/rotations.js';
-import { openAccounts, serversOf } from '../../operations/set-up/personal-accounts.js';
-import { replaceServiceKey, serviceLogins } from '../../operations/set-up/service-key.js';
+import { onMachines } from '../../operations/set-up/offboarding.js';
 import { administratorNames, administratorsFile, onCode } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, dayTwoOptions, renderSteps, runOnDeployed } from '../day-two.js';
@@ -88,7 +87,9 @@ export function offboardCommand(io: CommandIO, input: ShareInput): Command {
         shareOf: await shareSource(io, input, deployed, options),
       };
       const rotate = () =>
-        interruptible((signal) => rotateAfter({ ...context, ...onServers(io, environment, signal), signal }, record));
+        interruptible((signal) =>
+          rotateAfter({ ...context, ...onMachines(environment, signal, io.note), signal }, record),
+        );
       const awaited = await withDeployLock(() => environment, io.note, rotate);
       const done = awaited.length === 0;
       const todo = done ? [...(await exportForHandOut(io, deployed)), ...leftForPeople(spec)] : awaited;
@@ -99,17 +100,6 @@ export function offboardCommand(io: CommandIO, input: ShareInput): Command {
       print({ done, todo }, [`\n${title}`, ...todo.map((line) => `  ${line}`)].join('\n'));
     }),
   );
-}
-
-function onServers({ note }: CommandIO, environment: Environment, signal: AbortSignal) {
-  const context = { environment, signal, progress: note, warn: (summary: string) => note(summary) };
-  return {
-    openAccounts: async (names: readonly string[]) => await openAccounts(context, await serversOf(environment), names),
-    replaceServiceKey: async () => {
-      const service = await serviceLogins(environment);
-      if (service) await replaceServiceKey(context, service);
-    },
-  };
 }
 
 function withLogins(record: Offboarding, { login }: Options): Offboarding {

@@ -1,15 +1,14 @@
 // `quorate restore ENV --kit …`: verifies, shows the plan, asks, and rebuilds (decision 070).
 import { mkdir } from 'node:fs/promises';
-import { HostShell } from '../../drivers/index.js';
 import { originalName, validName } from '../../environment/index.js';
 import { type CommandIO, cacheDirectory } from '../../lib/index.js';
 import { recordSnapshotCheck } from '../../operations/backup/records.js';
-import type { Backups } from '../../operations/kits/backups.js';
 import type { StoreExtract } from '../../operations/kits/extract.js';
 import { kitError, type OpenKit } from '../../operations/kits/format.js';
 import { type Progress, readProgress } from '../../operations/kits/progress.js';
 import { assertLost, assertStillLost, membersIn, type Search } from '../../operations/kits/survivors.js';
 import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
+import type { Backups } from '../../platforms/index.js';
 import { reasonOf, type SnapshotManifest, sizeIn } from '../../schema/index.js';
 import { SnapshotDir } from '../../snapshots/index.js';
 import { privateDir } from '../../terraform/private-directory.js';
@@ -151,7 +150,6 @@ async function checkTarget(run: Run, manifest: SnapshotManifest, archive: string
 }
 
 async function searchOf({ options: { lost }, target }: Run, archive: string): Promise<Search> {
-  await HostShell.logInFirst(target.servers, target.project, target.operations ? [target.operations] : []);
   return { ...target, lost, members: await membersIn(archive) };
 }
 

@@ -16,14 +16,7 @@ interface Findings {
 }
 
 /** What `--plan --json` prints. Nothing in it is secret. */
-export function planOf(
-  { stack, servers, operations, backup }: Target,
-  { location, listed, manifest, extract, chosen, notes }: Findings,
-) {
-  const where = servers.length > 0 ? ` on ${servers.map(({ address }) => address).join(', ')}` : '';
-  const setUp = operations
-    ? `${operations.address} gets the store, the state, and the service, with sudo on every server`
-    : 'deploy the stack; store and state stay on this workstation';
+export function planOf({ stack, remains }: Target, { location, listed, manifest, extract, chosen, notes }: Findings) {
   return {
     environment: stack,
     kind: 'restore',
@@ -35,12 +28,12 @@ export function planOf(
     notes,
     steps: [
       { step: 'store', reason: 'create a new one from the kits, and remove the lost one from cdktf.json' },
-      {
-        step: 'machines',
-        reason: `create empty nodes${where}${backup ? `, with a new key for ${backup.address}` : ''}`,
-      },
+      { step: 'machines', reason: remains?.steps.machines ?? 'create empty nodes' },
       { step: 'data', reason: `restore ${manifest.id}; whatever was written after ${visible(manifest.taken)} is lost` },
-      { step: 'set-up', reason: setUp },
+      {
+        step: 'set-up',
+        reason: remains?.steps.service ?? 'deploy the stack; store and state stay on this workstation',
+      },
     ],
   };
 }
@@ -71,7 +64,7 @@ export function renderPlan({
 }
 
 export function renderResult(
-  { stack, project, operations }: Target,
+  { stack, project, remains }: Target,
   {
     snapshot,
     preserved,
@@ -84,7 +77,7 @@ export function renderResult(
       ({ name }) => `Log in, and rebuild its state: npx quorate exec ${stack} -- npx quorate deploy ${name}`,
     ),
     'Commit the project, and point the clients to the new servers.',
-    ...(operations ? [] : [`Share the store, and export new kits: see npx quorate doctor ${stack}`]),
+    ...(remains?.steps.service ? [] : [`Share the store, and export new kits: see npx quorate doctor ${stack}`]),
     `If the old store or its disks were stolen: npx quorate keys offboard ${stack} thief --no-share`,
   ];
   const done = `\nrestored ${snapshot} after ${seconds(recovery_ms)}; it stays in ${preserved} until you delete it`;

@@ -1,16 +1,15 @@
 // What a restore from kits needs to know of the project.
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { HostShell } from '../../drivers/index.js';
 import { findProjectDir, originalName } from '../../environment/index.js';
 import { type CommandIO, isCi, textOf } from '../../lib/index.js';
-import { type Backups, inFile, inStorage, onBackupServer } from '../../operations/kits/backups.js';
+import { inFile, inStorage } from '../../operations/kits/backups.js';
 import { type KitDescription, kitError } from '../../operations/kits/format.js';
 import { readStack } from '../../operations/store/stack.js';
+import { type Backups, setUpOfStack } from '../../platforms/index.js';
 import { BACKUP_KEY_PREFIX, engineRelease, type SnapshotManifest } from '../../schema/index.js';
 import { assertFits } from '../../snapshots/index.js';
 import { synthesise } from '../../terraform/synthesis.js';
-import { hostsIn, outsideHostsIn } from '../host-logins.js';
 import { readGiven } from './kit-files.js';
 
 const cluster = z.object({
@@ -20,7 +19,7 @@ const cluster = z.object({
   snapshots: z.object({ storage: z.object({ credentials_id: z.string().nullish() }).nullish() }).nullish(),
 });
 const declared = z.object({
-  resource: z.object({ quorate_cluster: z.object({ cluster }), quorate_preflight: z.unknown().optional() }),
+  resource: z.object({ quorate_cluster: z.object({ cluster }) }),
 });
 
 export type Target = Awaited<ReturnType<typeof readTarget>>;
@@ -32,15 +31,16 @@ export async function readTarget(io: CommandIO, stack: string, credentialsFile: 
   const resource = declared.safeParse(configuration).data?.resource;
   if (!resource) throw kitError(`the stack ${stack} has no HaCluster`, 'Use the project of the lost cluster.');
   const id = resource.quorate_cluster.cluster.snapshots?.storage?.credentials_id ?? undefined;
+  const [project, name] = [findProjectDir(io.cwd), originalName(io.cwd, stack)];
+  const { remains, canRebuild } = await setUpOfStack(configuration);
   return {
     stack,
-    project: findProjectDir(io.cwd),
-    name: originalName(io.cwd, stack),
+    project,
+    name,
     cluster: resource.quorate_cluster.cluster,
-    servers: hostsIn(configuration),
-    ...outsideHostsIn(configuration),
+    remains: remains?.({ project, name, configuration }),
     /** Whether Terraform's state, or a cloud's resources, may have outlived the store. */
-    hasOwnState: state === 'remote' || resource.quorate_preflight !== undefined,
+    hasOwnState: state === 'remote' || !canRebuild,
     /** Of the storage for snapshots, unless a deploy generates them. */
     credentialsId: id?.startsWith(BACKUP_KEY_PREFIX) ? undefined : id,
     /** Secret. */
@@ -55,12 +55,10 @@ export async function backupsOf(
   kit: KitDescription,
   snapshot: string,
 ): Promise<Backups> {
-  const { backup, project, credentials } = target;
+  const { remains, credentials } = target;
   if (snapshot.endsWith('.snap')) return inFile(resolve(cwd, snapshot));
-  if (backup) {
-    await HostShell.logInFirst([backup], project);
-    return onBackupServer(backup, project, kit);
-  }
+  const onPlatform = await remains?.backups(kit.cluster_id);
+  if (onPlatform) return onPlatform;
   if (kit.backups === null || kit.backups.credentials_id?.startsWith(BACKUP_KEY_PREFIX))
     throw kitError('the stack has no backupServer, and the kits name no other storage', 'Add --snapshot FILE.snap.');
   if (kit.backups.credentials_id !== undefined && credentials === undefined) throw noCredentials();

@@ -1,4 +1,5 @@
 import type { Entry } from '../entry.js';
+import type { ServiceProps } from '../service.js';
 
 /** An existing server: Linux with systemd, and an SSH login that is root or may use `sudo`. */
 export interface HostProps {
@@ -79,25 +80,13 @@ export interface OutsideServerProps {
   readonly port?: number;
 }
 
-/** The server that has the store and the Terraform state, and runs the service. */
-export interface OperationsHostProps extends OutsideServerProps {
+/** The server that has the store and the Terraform state, and runs the service. It also takes {@link ServiceProps}. */
+export interface OperationsHostProps extends OutsideServerProps, ServiceProps {
   /**
    * The IPv4 address from which the cluster's servers see it connect. They accept the service's key from no other.
    * @default the source address of its route to each
    */
   readonly privateAddress?: string;
-  /** Name under which `quorate keys credentials` has stored the URL for problems. @default they are only logged */
-  readonly webhookId?: string;
-  /** `slack` also fits Mattermost. @default json, or slack for Slack's URLs */
-  readonly webhookFormat?: 'json' | 'slack';
-  /** Name of the stored URL that is requested after every check. @default none */
-  readonly heartbeatId?: string;
-  /** When servers are rebooted if an update needs it, in UTC: `'02:00-05:00'`. @default never */
-  readonly rebootWindow?: string;
-  /** Days between restore drills, up to 366; 0 for none. @default 7, or 0 with Shamir */
-  readonly drillDays?: number;
-  /** Whether the service unseals the cluster after all servers have lost power. Needs `Seal.peers()`. @default false */
-  readonly unseal?: boolean;
 }
 
 /** The server that gets a copy of every snapshot, in `/srv/quorate-backup/ENVIRONMENT`. */

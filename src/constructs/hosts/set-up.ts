@@ -1,13 +1,13 @@
 // The operations host and the backup server of a cluster on existing servers (decision 069).
-import { Annotations, type TerraformResource } from 'cdktf';
+import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { accountName, BACKUP_FOLDER, BACKUP_KEY_PREFIX, type Host, ipOf, sealSecretId } from '../../schema/index.js';
-import { timeWindow } from '../../schema/resources/index.js';
 import { checked } from '../checked.js';
-import { QuorateBackupServer, QuorateService } from '../l1/index.js';
+import { QuorateBackupServer } from '../l1/index.js';
 import { type SnapshotStorage, storageOf } from '../object-storage.js';
 import { pinned } from '../pinned.js';
 import type { PlacementRequest } from '../placement.js';
+import { declareService } from '../service.js';
 import { type CheckedHost, checkedLogin } from './checks.js';
 import type { BackupServerProps, OperationsHostProps, OutsideServerProps } from './props.js';
 
@@ -48,7 +48,7 @@ export function declareSetUp(
 ): { readonly storage: SnapshotStorage | null; readonly dependsOn: readonly TerraformResource[] } {
   const backup = backupServer && declareBackupServer(scope, request, backupServer);
   const storage = backup?.storage ?? request.snapshots?.storage ?? null;
-  if (operationsHost) declareService(scope, request, operationsHost, { hosts, storage });
+  if (operationsHost) declareService(scope, request, operationsHost, serviceMachine(operationsHost, hosts), storage);
   return { storage, dependsOn: backup ? [backup.resource] : [] };
 }
 
@@ -75,50 +75,13 @@ function declareBackupServer(scope: Construct, { environment, snapshots }: Place
   return { storage: { ...storage, thinnedBy: 'storage' as const }, resource: pinned(resource, 'backup') };
 }
 
-function declareService(
-  scope: Construct,
-  { environment, image, seal, certificate, snapshots }: PlacementRequest,
-  props: OperationsHostProps,
-  { hosts, storage }: { readonly hosts: readonly CheckedHost[]; readonly storage: SnapshotStorage | null },
-): void {
-  if (props.unseal && seal !== undefined && seal.type !== 'peers')
-    throw new Error(`operationsHost.unseal needs Seal.peers(), and the seal is ${seal.type}`);
-  if (certificate?.source) {
-    Annotations.of(scope).addWarning(
-      "The operations host does not have the project's files, so its service may be unable to renew the certificate for `names`. It reports that, and a deploy renews it.",
-    );
-  }
-  const location = storage && [
-    storage.sftp?.host ?? storage.endpoint,
-    storage.sftp?.folder ?? storage.bucket,
-    storage.prefix,
-  ];
-  const service = new QuorateService(scope, 'service', {
-    environment,
+function serviceMachine(props: OperationsHostProps, hosts: readonly CheckedHost[]) {
+  const servers = hosts.map((one) => ({ ...attributesOf(one), ip: ipOf(one.nodeAddresses[0] ?? '') }));
+  return {
     host: hostOf(props),
     sourceAddress: props.privateAddress ?? null,
-    servers: hosts
-      .map((one) => ({ ...attributesOf(one), ip: ipOf(one.nodeAddresses[0] ?? '') }))
-      .toSorted((a, b) => a.ip.localeCompare(b.ip, 'en')),
-    image: image.digest,
-    bake: '${jsonencode(quorate_image.image)}',
-    copies: location?.filter(Boolean).join(' ') ?? null,
-    webhookId: secretName('webhookId', props.webhookId),
-    webhookFormat: props.webhookFormat ?? null,
-    heartbeatId: secretName('heartbeatId', props.heartbeatId),
-    rebootWindow: checked('operationsHost.rebootWindow', timeWindow.nullable(), props.rebootWindow ?? null),
-    drillDays: props.drillDays ?? (snapshots && seal?.type !== 'shamir' ? 7 : 0),
-    unseal: props.unseal ?? false,
-  });
-  pinned(service, 'service').addOverride('depends_on', ['quorate_cluster.cluster']);
-}
-
-/** The error does not show the value, which may be the URL itself. */
-function secretName(option: string, id: string | undefined): string | null {
-  if (id === undefined || sealSecretId.safeParse(id).success) return id ?? null;
-  throw new Error(
-    `operationsHost.${option} is the name of a stored URL, and not the URL. Pass the URL to \`quorate keys credentials ENV --id NAME\` on standard input`,
-  );
+    servers: servers.toSorted((a, b) => a.ip.localeCompare(b.ip, 'en')),
+  };
 }
 
 const hostOf = (props: OutsideServerProps) => ({ ...attributesOf(checkedLogin(props)), hostKey: props.hostKey.trim() });

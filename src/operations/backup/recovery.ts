@@ -5,7 +5,7 @@ import { personalKeyFile } from '../../custody/index.js';
 import { type Environment, locationsOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
-import { hasPortBlock, type StatusReport } from '../../schema/index.js';
+import type { StatusReport } from '../../schema/index.js';
 import { lastDrill } from '../drills/restore-record.js';
 import { labHoldsShares } from '../keys/report.js';
 import { type CurrentShares, currentShares, readRecords } from './records.js';
@@ -34,11 +34,12 @@ export async function readRecovery(
   const { name, paths, store } = environment;
   const current = await currentShares(environment, spec);
   if (!current) return null;
-  const [records, drill, isLabCustody, hasRemoteMachines] = await Promise.all([
+  const [records, drill, isLabCustody, hasRemoteMachines, { serviceMachine }] = await Promise.all([
     readRecords(environment, spec, current),
     lastDrill(store),
     labHoldsShares(environment, spec, 'in force'),
     isRemote(environment),
+    environment.setUp(),
   ]);
   const { stores, states } = locationsOf(join(paths.root, '..'));
   // Terraform leaves an empty file when it migrates a state to another backend.
@@ -50,7 +51,7 @@ export async function readRecovery(
     name,
     seal: current.entry.seal,
     local: { machines: !hasRemoteMachines, store: !stores[name], state: hasStateFile && !states[name] },
-    hasSetUpOptions: name === 'prod' && Object.values(spec.members).some(({ address }) => hasPortBlock(address)),
+    hasSetUpOptions: name === 'prod' && serviceMachine !== null,
     isLabCustody,
     shareSets,
     lacksShares: spec.custody.type !== 'lab' && current.entry.messages.length === 0,

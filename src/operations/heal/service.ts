@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { CommandIO } from '../../lib/index.js';
+import { serviceUnit } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** What a systemd service that heals an environment is made of. */
@@ -32,28 +33,11 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
     ? '/etc/systemd/system'
     : join(env['XDG_CONFIG_HOME'] || join(env['HOME'] ?? '', '.config'), 'systemd/user');
   const user = isRoot ? env['SUDO_USER'] || 'root' : undefined;
-  const lines = [
-    '[Unit]',
-    `Description=Repairs and routine work of ${environment}`,
-    ...(isRoot ? ['Wants=network-online.target', 'After=network-online.target'] : []),
-    '',
-    '[Service]',
-    `WorkingDirectory=${plain(dir)}`,
-    // Terraform has to be found as it is now.
-    `Environment=${quoted(`PATH=${env['PATH'] ?? ''}`)}`,
-    `ExecStart=${command.map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ')}`,
-    'Restart=always',
-    'RestartSec=30',
-    ...(user ? [`User=${user}`] : []),
-    '',
-    '[Install]',
-    `WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}`,
-    '',
-  ];
   const systemctl = isRoot ? 'systemctl' : 'systemctl --user';
   return {
     file: join(units, unit),
-    text: lines.join('\n'),
+    // Terraform has to be found as it is now.
+    text: serviceUnit(environment, command, { user, dir, variables: { PATH: env['PATH'] ?? '' } }),
     user,
     start: [
       `${systemctl} daemon-reload`,
@@ -95,13 +79,4 @@ export function writeService({ file, text }: Service): string | null {
   if (isOther) renameSync(file, kept);
   writeFileSync(file, text);
   return isOther ? kept : null;
-}
-
-/** In unit files a percent sign begins a specifier. */
-function plain(text: string): string {
-  return text.replaceAll('%', '%%');
-}
-
-function quoted(text: string): string {
-  return `"${plain(text).replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"`;
 }

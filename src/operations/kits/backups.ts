@@ -1,61 +1,15 @@
 // Reads a cluster's backups without its store.
 import { createReadStream } from 'node:fs';
-import { Readable } from 'node:stream';
-import { HostShell } from '../../drivers/index.js';
 import { STORAGE_TOKENS } from '../../environment/index.js';
-import { quotedWord, sha256Of } from '../../lib/index.js';
+import { sha256Of } from '../../lib/index.js';
 import { withOriginals } from '../../object-storage/index.js';
-import { type Host, hasCode, reasonOf, type SnapshotManifest, type SnapshotStorage } from '../../schema/index.js';
-import { allCopies, DAMAGE_CODES, ObjectCopies, type SnapshotDir } from '../../snapshots/index.js';
+import type { Backups } from '../../platforms/index.js';
+import { hasCode, reasonOf, type SnapshotManifest, type SnapshotStorage } from '../../schema/index.js';
+import { allCopies, DAMAGE_CODES, ObjectCopies } from '../../snapshots/index.js';
 import { manifestOf } from '../adopt/snapshot-file.js';
-import { copiesDirectory } from '../set-up/backup-server.js';
-import { type KitDescription, kitError } from './format.js';
-import { listingScript, manifestsListed } from './server-listing.js';
-
-export interface Backups {
-  readonly location: string;
-  /** Newest first. */
-  list(): Promise<readonly SnapshotManifest[]>;
-  archive(manifest: SnapshotManifest): Promise<Readable>;
-  /**
-   * Keeps all backups out of reach of the restored cluster's retention, and returns where. Can be repeated.
-   *
-   * @param scratch has the snapshot to restore, and room for one more
-   */
-  preserve(manifest: SnapshotManifest, scratch: SnapshotDir): Promise<string>;
-  close?(): Promise<void>;
-}
+import { kitError } from './format.js';
 
 const PRESERVED = 'before-restore';
-const PIECE_BYTES = 16 * 1024 ** 2;
-
-/** The stack's `backupServer`, with the operator's own login. */
-export function onBackupServer(host: Host, project: string, { environment, cluster_id }: KitDescription): Backups {
-  const dir = `${copiesDirectory(environment)}/${cluster_id}`;
-  const run = (what: string, script: string) =>
-    HostShell.on(host, { project, patient: true }, (shell) => shell.run(what, script));
-  async function* pieces({ kind, id, size }: SnapshotManifest) {
-    for (let piece = 0; piece * PIECE_BYTES < size; piece += 1) {
-      const read = `dd if=${quotedWord(`${dir}/${kind}/${id}.snap`)} bs=${PIECE_BYTES} skip=${piece} count=1 iflag=fullblock,nofollow status=none`;
-      yield Buffer.from(await run('read the backup', `${read} | base64`), 'base64');
-    }
-  }
-  return {
-    location: `${host.address}:${dir}`,
-    list: async () => manifestsListed(await run('list the backups', listingScript(dir))),
-    archive: async (manifest) => Readable.from(pieces(manifest)),
-    preserve: async ({ id }) => {
-      const to = `${copiesDirectory(environment)}-${PRESERVED}-${id}`;
-      // Hard links take no space. They fail if the copies have a disk of their own.
-      const script = `[ ! -d ${to} ] || exit 0
-rm -rf ${to}.new; mkdir -m 700 ${to}.new
-cp -al ${dir} ${to}.new 2> /dev/null || cp -a ${dir} ${to}.new
-mv ${to}.new ${to}; sync -f ${to}`;
-      await run('preserve the backups', script);
-      return `${host.address}:${to}`;
-    },
-  };
-}
 
 /** The destination of `copyTo`. @param given its credentials, if the stack names any */
 export function inStorage(

@@ -1,6 +1,5 @@
 // The page in a recovery kit. Its reader may have nothing else.
-import { BACKUP_KEY_PREFIX, visible } from '../../schema/index.js';
-import { copiesDirectory } from '../set-up/backup-server.js';
+import { BACKUP_KEY_PREFIX, copiesDirectory, visible } from '../../schema/index.js';
 import type { KitDescription } from './format.js';
 
 export function instructions(kit: KitDescription, holders: readonly string[]): string {

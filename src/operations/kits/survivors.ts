@@ -6,24 +6,18 @@ import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
-import { HostShell } from '../../drivers/index.js';
 import { locationsOf, openEnvironment, readinessOf } from '../../environment/index.js';
-import { quotedWord } from '../../lib/index.js';
-import { deployCommand, type Host, hasCode, ipOf, PORTS, QuorateError, reasonOf } from '../../schema/index.js';
-import { isOnServer } from '../../state/index.js';
-import { findNodes } from '../adopt/lost-store/nodes.js';
-import { isOnHost, layoutOf } from '../set-up/service-layout.js';
+import type { Remains } from '../../platforms/index.js';
+import { deployCommand, hasCode, ipOf, QuorateError, reasonOf } from '../../schema/index.js';
 
-const ANSWER_S = 3;
+const ANSWER_MS = 3_000;
 const NO_ANSWER = ['QRT-HOST-UNREACHABLE', 'ENOTFOUND', 'ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT'];
 const metadata = z.object({ Configuration: z.object({ Servers: z.array(z.object({ Address: z.string() })) }) });
 
 export interface Search {
   readonly project: string;
   readonly name: string;
-  /** The stack's servers, which have to be empty. */
-  readonly servers: readonly Host[];
-  readonly operations: Host | undefined;
+  readonly remains: Remains | undefined;
   /** The addresses of the old nodes. */
   readonly members: readonly string[];
   /** What the operator has declared lost, although it may answer: addresses, and the word `store`. */
@@ -72,27 +66,16 @@ export function assertStillLost(search: Search, created: readonly string[]): Pro
   return assertNoOldNode(search, created.map(ipOf), 'Switch these servers off, and repeat the restore command.');
 }
 
-async function assertStoreLost({ project, name, operations, lost }: Search): Promise<string> {
+async function assertStoreLost({ project, name, remains, lost }: Search): Promise<string> {
   const exists = (location: string) =>
     new QuorateError(
       'QRT-STILL-EXISTS',
       `${name} is not lost: its store is in ${location}`,
       `Nothing was changed. See \`npx quorate status ${name}\`. With the store, no kit is needed: \`${deployCommand(name)}\` replaces lost machines, and \`npx quorate restore ${name} --snapshot latest\` restores.`,
     );
-  if (operations) {
-    // Root also sees a store whose group the operator is not in.
-    const dir = `${layoutOf(name).shared}/store`;
-    const script = `[ ! -e ${dir}/cluster/spec ] || echo found`;
-    const said = await HostShell.on(operations, { project }, (shell) => shell.run('look for the store', script));
-    if (said !== '') throw exists(`${operations.address}:${dir}`);
-    const recorded = locationsOf(project).stores[name];
-    if (
-      isOnServer(recorded) &&
-      recorded.directory === dir &&
-      isOnHost(recorded, { environment: name, host: operations })
-    )
-      return `${operations.address}:${dir} is empty`;
-  }
+  const onPlatform = await remains?.findStore(locationsOf(project).stores[name]);
+  if (onPlatform?.exists) throw exists(onPlatform.location);
+  if (onPlatform) return `${onPlatform.location} is empty`;
   let location: string;
   try {
     const { store } = openEnvironment(project, name);
@@ -114,25 +97,14 @@ function isUnanswered(error: unknown): boolean {
   return error instanceof Error && (hasCode(error, ...NO_ANSWER) || isUnanswered(error.cause));
 }
 
-/** A firewall may hide a node from this workstation, from the new servers, or from SSH, so all three ask. */
+/** A firewall may hide a node from this workstation, so the platform looks too. */
 async function assertNoOldNode(search: Search, created: readonly string[], fix: string): Promise<void> {
-  const { project, name, servers, lost } = search;
+  const { name, remains, lost } = search;
   const members = search.members.filter((address) => !lost.includes(address) && !created.includes(address));
-  const connect = `timeout ${ANSWER_S} bash -c 'exec 3<> "/dev/tcp/$0/${PORTS.probe}" && echo "$0"'`;
-  const script = `${members.map((one) => `${connect} ${quotedWord(one)} 2> /dev/null &`).join('\n')}\nwait`;
-  const ask = (host: Host) =>
-    HostShell.on(host, { project }, async (shell) => [
-      ...(await findNodes(shell, name)).flatMap(({ identity }) =>
-        created.includes(ipOf(identity.address)) ? [] : host.address,
-      ),
-      ...(await shell.run('look for old nodes', script)).split('\n').filter(Boolean),
-    ]);
-  const [like] = servers;
   const found = await Promise.all([
-    ...servers.map(ask),
-    ...(like ? members.map((address) => ask({ ...like, address, host_key: null }).catch(() => [])) : []),
+    remains?.findNodes(members, created) ?? [],
     // An agent answers even if its engine is sealed or stopped.
-    ...members.map(async (host) => ((await readinessOf(host, ANSWER_S * 1_000)) ? [host] : [])),
+    ...members.map(async (host) => ((await readinessOf(host, ANSWER_MS)) ? [host] : [])),
   ]);
   const nodes = [...new Set(found.flat())].sort();
   if (nodes.length === 0) return;

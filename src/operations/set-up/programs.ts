@@ -1,12 +1,13 @@
-// What the operations host gets from the workstation: Node.js, this Quorate, OpenTofu and the cluster's image.
+// What the service's machine gets from the workstation: Node.js, this Quorate, OpenTofu and the cluster's image.
+import { createReadStream } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { acquireOpenTofu } from '../../engine/index.js';
 import { assertBuiltFor, assetsDir, imageDir, inspectImage, runtimeFor } from '../../image/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
+import type { ServiceFile, SetUpContext } from '../../platforms/index.js';
 import { type Architecture, QuorateError } from '../../schema/index.js';
-import type { SetUpContext } from './accounts.js';
-import { localFile, localFiles, type RemoteFile } from './directory.js';
 
 /** A checksum of the project's Quorate, which also determines the releases of Node.js and OpenTofu. */
 export async function programsDigest(context: SetUpContext): Promise<string> {
@@ -14,7 +15,7 @@ export async function programsDigest(context: SetUpContext): Promise<string> {
 }
 
 /** @throws QuorateError `QRT-SET-UP`, and the errors of the downloads */
-export async function programFiles(context: SetUpContext, architecture: Architecture): Promise<RemoteFile[]> {
+export async function programFiles(context: SetUpContext, architecture: Architecture): Promise<ServiceFile[]> {
   const { signal } = context;
   const node = await runtimeFor(architecture, signal);
   return [
@@ -25,7 +26,7 @@ export async function programFiles(context: SetUpContext, architecture: Architec
 }
 
 /** The provider is only a part of the package, so it takes the rest from the project. */
-async function packageFiles({ environment: { paths } }: SetUpContext): Promise<RemoteFile[]> {
+async function packageFiles({ environment: { paths } }: SetUpContext): Promise<ServiceFile[]> {
   const root = packageIn(dirname(paths.root));
   const bundleIn = (assets: string) => sha256Of(join(assets, 'provider.cjs'));
   if (root === undefined || (await bundleIn(join(root, 'dist/assets'))) !== (await bundleIn(assetsDir()))) {
@@ -52,16 +53,15 @@ function packageIn(projectDir: string): string | undefined {
 }
 
 /**
- * The files of a baked image, below this directory of images.
+ * The files of a baked image, as a project has them.
  *
  * @throws QuorateError `QRT-IMAGE-DAMAGED`; `QRT-SET-UP` if its engine could not run on the operations host
  */
 export async function imageFiles(
   { environment }: SetUpContext,
   digest: string,
-  images: string,
   architecture: Architecture,
-): Promise<RemoteFile[]> {
+): Promise<ServiceFile[]> {
   const dir = imageDir(environment.paths.images, digest);
   const found = await inspectImage(dir);
   if (found.condition !== 'intact')
@@ -70,5 +70,21 @@ export async function imageFiles(
     const fix = "Use a server of the cluster's architecture: restore drills run its engine.";
     throw new QuorateError('QRT-SET-UP', `the operations host is ${architecture}, unlike the cluster`, fix, { cause });
   });
-  return await localFiles(join(images, basename(dir)), dir);
+  return await localFiles(join('.quorate/images', basename(dir)), dir);
+}
+
+/** @param pinned the checksum that it must have. @default the one that it has now */
+async function localFile(name: string, path: string, pinned?: string): Promise<ServiceFile> {
+  const { size: bytes, mode } = await stat(path);
+  const open = () => createReadStream(path, { highWaterMark: 1 << 20 });
+  return { name, mode: mode & 0o100 ? 0o755 : 0o644, bytes, sha256: pinned ?? (await sha256Of(path)), open };
+}
+
+/** All files below a local directory, which get this prefix. */
+async function localFiles(prefix: string, dir: string): Promise<ServiceFile[]> {
+  const entries = (await readdir(dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
+  const files: ServiceFile[] = [];
+  for (const path of entries.map((entry) => join(entry.parentPath, entry.name)).sort())
+    files.push(await localFile(join(prefix, relative(dir, path)), path));
+  return files;
 }

@@ -2,12 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as z from 'zod';
+import { hostsIn } from '../../platforms/index.js';
 import type { SynthesisedStack } from '../../terraform/synthesis.js';
 
-const login = z.object({ host_key: z.string().nullish(), port: z.number().nullish() });
-const hosts = z.object({
-  locals: z.object({ quorate_hosts: z.array(z.object({ address: z.string(), login: login.optional() })) }),
-});
 const storage = z.object({
   bucket: z.string().nullish(),
   endpoint: z.string().nullish(),
@@ -47,9 +44,8 @@ export interface Stack {
 
 export function readStack({ dir, configurationFile }: SynthesisedStack): Stack {
   const configuration: unknown = JSON.parse(readFileSync(configurationFile, 'utf8'));
-  const listed = hosts.safeParse(configuration).data?.locals.quorate_hosts ?? [];
   const uses = {
-    hosts: listed.map(({ address, login }) => ({ address, port: login?.port, hostKey: login?.host_key })),
+    hosts: hostsIn(configuration).map(({ address, port, host_key }) => ({ address, port, hostKey: host_key })),
     copies: copies.safeParse(configuration).data?.resource.quorate_cluster.cluster.snapshots.storage,
   };
   return { configuration, uses, state: stateOf(configuration, dir) };

@@ -1,5 +1,6 @@
 import type { Discovery } from '../../monitoring/index.js';
 import { type MachineSite, machineSite, OWN_DIGITS, PORTS } from '../../schema/index.js';
+import { NO_SET_UP } from '../no-set-up.js';
 import type { Platform } from '../platform.js';
 import { awsResources } from './resources.js';
 
@@ -13,6 +14,8 @@ export const aws = {
   images: async () => (await import('./images.js')).awsImages,
   discovery,
   account: async () => (await import('./account.js')).awsAccount,
+  setUp: async () => NO_SET_UP,
+  keyService: { seal: 'awskms', operatorIdentity: null },
 } satisfies Platform<MachineSite>;
 
 function discovery(environment: string, { region }: MachineSite): Discovery {

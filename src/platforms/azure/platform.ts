@@ -1,5 +1,6 @@
 import { type AzureSite, azureSite, PORTS } from '../../schema/index.js';
 import { relabelled } from '../machines/cloud.js';
+import { NO_SET_UP } from '../no-set-up.js';
 import type { Platform } from '../platform.js';
 import { azureResources } from './resources.js';
 
@@ -26,4 +27,9 @@ export const azure = {
     labels: relabelled(environment, '__meta_azure_machine_tag_'),
   }),
   account: async () => (await import('./account.js')).azureAccount,
+  setUp: async () => NO_SET_UP,
+  keyService: {
+    seal: 'azurekeyvault',
+    operatorIdentity: async (seal) => (await import('./operator-identity.js')).operatorIdentity(seal),
+  },
 } satisfies Platform<AzureSite>;

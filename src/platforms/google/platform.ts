@@ -1,5 +1,6 @@
 import { type GoogleSite, googleSite, PORTS } from '../../schema/index.js';
 import { relabelled } from '../machines/cloud.js';
+import { NO_SET_UP } from '../no-set-up.js';
 import type { Platform } from '../platform.js';
 import { googleResources } from './resources.js';
 
@@ -22,4 +23,9 @@ export const google = {
     labels: relabelled(environment, '__meta_gce_label_'),
   }),
   account: async () => (await import('./account.js')).googleAccount,
+  setUp: async () => NO_SET_UP,
+  keyService: {
+    seal: 'gcpckms',
+    operatorIdentity: async (seal) => (await import('./operator-identity.js')).operatorIdentity(seal),
+  },
 } satisfies Platform<GoogleSite>;

@@ -12,4 +12,6 @@ export const hosts: Platform<HostsSite> = {
   images: () => Promise.reject(new Error('hosts use the images of other platforms')),
   discovery: () => null,
   account: null,
+  setUp: async (site) => (await import('./set-up/set-up.js')).setUpOn(site),
+  keyService: null,
 };

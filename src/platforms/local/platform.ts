@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { NO_SET_UP } from '../no-set-up.js';
 import type { Platform } from '../platform.js';
 import { localClient } from './client.js';
 import { localResources } from './resources.js';
@@ -13,4 +14,6 @@ export const local: Platform = {
   images: async () => (await import('./images.js')).localImages,
   discovery: () => null,
   account: null,
+  setUp: async () => ({ ...NO_SET_UP, canRebuild: true }),
+  keyService: null,
 };

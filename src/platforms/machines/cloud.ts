@@ -74,3 +74,6 @@ export async function findingsOf(checks: Readonly<Record<string, () => Promise<r
   );
   return [...new Map(found.flat().map((finding) => [finding.message, finding])).values()];
 }
+
+/** A token of the operator is valid for at least ten minutes when it is handed out. */
+export const OPERATOR_TOKEN_MS = 9 * 60_000;

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { type ProviderSite, providerSite } from '../../schema/index.js';
+import { NO_SET_UP } from '../no-set-up.js';
 import type { Platform } from '../platform.js';
 import { machinesResources } from './resources.js';
 
@@ -16,4 +17,6 @@ export const machines = {
   images: async () => (await import('./images.js')).stockImages,
   discovery: () => null,
   account: null,
+  setUp: async () => ({ ...NO_SET_UP, canRebuild: true }),
+  keyService: null,
 } satisfies Platform<ProviderSite>;

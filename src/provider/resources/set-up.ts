@@ -3,23 +3,9 @@ import { existsSync } from 'node:fs';
 import { recordBackupLogin } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
 import { keepLastDeploy } from '../../operations/heal/last-deploy.js';
-import { isSameHost, type SetUpContext } from '../../operations/set-up/accounts.js';
-import {
-  type BackupServer,
-  copiesDirectory,
-  hasBackupAccount,
-  installBackupAccount,
-  removeBackupAccount,
-} from '../../operations/set-up/backup-server.js';
-import {
-  hasService,
-  installService,
-  readmitService,
-  removeService,
-  urlFiles,
-} from '../../operations/set-up/service.js';
-import { movedLocations, type Service } from '../../operations/set-up/service-layout.js';
-import { accountName, deployCommand, isService, reasonOf, runOptions } from '../../schema/index.js';
+import { hasService, installService, machineOf, urlFiles } from '../../operations/set-up/service.js';
+import { type DeclaredBackups, type Service, setUpOfResources } from '../../platforms/index.js';
+import { accountName, copiesDirectory, deployCommand, isService, reasonOf, runOptions } from '../../schema/index.js';
 import { quorateBackupServer, quorateService } from '../../schema/resources/index.js';
 import { type Deployment, defineResource } from '../deployment.js';
 import type { HandlerContext } from '../framework/index.js';
@@ -29,20 +15,16 @@ import { bakeOnDemand } from './image.js';
 type Call = HandlerContext<Deployment>;
 type Declared = Pick<Service, 'environment' | 'host'>;
 
-function contextOf({ provider, signal, progress, warn }: Call, { environment }: Declared): SetUpContext {
+function contextOf({ provider, signal, progress, warn }: Call, { environment }: Declared) {
   return { environment: provider.environment(environment), signal, progress, warn };
 }
 
 const isRepair = () => runOptions(process.env).repairOnly;
 
-async function refresh<T extends Declared>(
-  call: Call,
-  prior: T,
-  has: (context: SetUpContext, one: T) => Promise<boolean>,
-) {
+async function refresh(call: Call, prior: Declared, isInstalled: () => Promise<boolean>) {
   if (isService(process.env)) return {};
   try {
-    return { converged: await has(contextOf(call, prior), prior) };
+    return { converged: await isInstalled() };
   } catch (error) {
     call.warn(`QRT-SET-UP: ${prior.host.address} could not be checked`, reasonOf(error));
     return {};
@@ -53,35 +35,22 @@ export const backupServer = defineResource(quorateBackupServer).handledBy({
   plan: ({ set }) => set('converged', true),
   create: (call) => convergeBackup(call, call.config, null),
   update: async (call) => (isRepair() ? {} : await convergeBackup(call, call.config, call.prior)),
-  read: (call) => refresh<BackupServer>(call, call.prior, hasBackupAccount),
-  delete: (call) => removeBackup(call, call.prior, null),
+  read: (call) => refresh(call, call.prior, async () => (await placeOf(call, call.prior)).isInstalled()),
+  delete: async (call) => (await placeOf(call, call.prior)).remove(),
 });
 
-/** After a failure the state has `prior`, so nothing may stay on another server (law 16). */
-async function convergeBackup(call: Call, config: BackupServer, prior: BackupServer | null) {
-  await call.provider.usable(config.environment);
-  await installBackupAccount(contextOf(call, config), config).catch(async (error: unknown) => {
-    // The next refresh finds it again.
-    if (prior && isSameHost(prior.host, config.host) && prior.credentials_id === config.credentials_id)
-      return call.warn(`QRT-SET-UP: the backup account on ${config.host.address} was not restored`, reasonOf(error));
-    await removeBackup(call, config, prior);
-    throw error;
-  });
-  const { store } = call.provider.environment(config.environment);
-  await recordBackupLogin(store, { host: config.host, directory: copiesDirectory(config.environment) });
-  if (prior) await removeBackup(call, prior, config);
-  return { id: accountName('backup', config.environment) };
+async function placeOf(call: Call, declared: DeclaredBackups) {
+  const { backupPlace } = await setUpOfResources();
+  if (!backupPlace) throw new Error('the platform has no place for backups');
+  return backupPlace(contextOf(call, declared), declared);
 }
 
-async function removeBackup(call: Call, server: BackupServer, kept: BackupServer | null): Promise<void> {
-  if (kept && isSameHost(server.host, kept.host)) return;
-  const user = accountName('backup', server.environment);
-  await removeBackupAccount(contextOf(call, server), server).catch((error: unknown) =>
-    call.warn(
-      `the account ${user} may still be on ${server.host.address}`,
-      `${reasonOf(error)}\nIf that server returns, run there: userdel ${user}`,
-    ),
-  );
+async function convergeBackup(call: Call, config: DeclaredBackups, prior: DeclaredBackups | null) {
+  await call.provider.usable(config.environment);
+  await (await placeOf(call, config)).install(prior);
+  const { store } = call.provider.environment(config.environment);
+  await recordBackupLogin(store, { host: config.host, directory: copiesDirectory(config.environment) });
+  return { id: accountName('backup', config.environment) };
 }
 
 export const service = defineResource(quorateService).handledBy({
@@ -94,10 +63,10 @@ export const service = defineResource(quorateService).handledBy({
   },
   create: (call) => convergeService(call, call.config, null),
   update: async (call) => (isRepair() ? {} : await convergeService(call, call.config, call.prior)),
-  read: (call) => refresh<Service>(call, call.prior, hasService),
+  read: (call) => refresh(call, call.prior, () => hasService(contextOf(call, call.prior), call.prior)),
   delete: async (call) => {
     const context = contextOf(call, call.prior);
-    await removeService(context, call.prior, null);
+    await (await machineOf(context, call.prior)).remove();
     await keepLastDeploy(context.environment, process.cwd());
   },
 });
@@ -105,14 +74,9 @@ export const service = defineResource(quorateService).handledBy({
 async function convergeService(call: Call, config: Service & { readonly bake: string }, prior: Service | null) {
   const context = contextOf(call, config);
   if (!existsSync(imageDir(context.environment.paths.images, config.image))) await bakeOnDemand(call, config.bake);
-  await installService(context, config).catch(async (error: unknown) => {
-    await removeService(context, config, prior);
-    if (prior && !isSameHost(prior.host, config.host)) await readmitService(context, prior);
-    throw error;
-  });
-  if (prior) await removeService(context, prior, config);
+  const runs = await installService(context, config, prior);
   await keepLastDeploy(context.environment, process.cwd());
-  if (!runOptions(process.env).deploying && !movedLocations(call.provider.projectDir, config).isComplete) {
+  if (!runOptions(process.env).deploying && !runs) {
     call.warn(
       `QRT-SET-UP: the service starts once the store is on ${config.host.address}`,
       `Terraform cannot move its own state. Run \`${deployCommand(config.environment)}\` once.`,

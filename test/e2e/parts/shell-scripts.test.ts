@@ -38,23 +38,18 @@ import { connectFrom } from '../../../src/operations/adopt/installation/client.j
 import { readFiles, readProcess } from '../../../src/operations/adopt/installation/process.js';
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
-import { onBackupServer } from '../../../src/operations/kits/backups.js';
 import { assertLost } from '../../../src/operations/kits/survivors.js';
-import { expiryScript } from '../../../src/operations/set-up/backup-expiry.js';
-import {
-  hasBackupAccount,
-  installBackupAccount,
-  removeBackupAccount,
-} from '../../../src/operations/set-up/backup-server.js';
-import { textFile } from '../../../src/operations/set-up/directory.js';
-import { finishSetUp } from '../../../src/operations/set-up/finish.js';
-import { openAccounts } from '../../../src/operations/set-up/personal-accounts.js';
 import * as programs from '../../../src/operations/set-up/programs.js';
-import { hasService, installService, removeService, startService } from '../../../src/operations/set-up/service.js';
-import { replaceServiceKey } from '../../../src/operations/set-up/service-key.js';
+import { hasService, installService, machineOf, startService } from '../../../src/operations/set-up/service.js';
 import { cleanAndVerify, prepareForAmazon } from '../../../src/platforms/aws/image/amazon-machine.js';
 import { assertSystem } from '../../../src/platforms/aws/image/base-ami.js';
 import { assertServerCertificate } from '../../../src/platforms/hosts/server-certificate.js';
+import { expiryScript } from '../../../src/platforms/hosts/set-up/backup-expiry.js';
+import { backupServer } from '../../../src/platforms/hosts/set-up/backup-server.js';
+import { textFile } from '../../../src/platforms/hosts/set-up/directory.js';
+import { openAccounts } from '../../../src/platforms/hosts/set-up/personal-accounts.js';
+import { remainsOnServers } from '../../../src/platforms/hosts/set-up/remains.js';
+import { onBackupServer } from '../../../src/platforms/hosts/set-up/stored-copies.js';
 import { AFTER_CLOUD_INIT } from '../../../src/platforms/machines/host-key-verification.js';
 import { startupScript } from '../../../src/platforms/machines/recipe.js';
 import { inspectServer } from '../../../src/platforms/machines/requirements.js';
@@ -237,7 +232,7 @@ async function setUpProduction(): Promise<void> {
   const project = await temporaryDir();
   writeFileSync(join(project, 'cdktf.json'), '{}');
   const context = { environment: openEnvironment(project, 'prod'), signal, progress, warn: progress };
-  const backup = partial({ host: HOST, credentials_id: 'backup' });
+  const backup = backupServer(context, partial({ host: HOST, credentials_id: 'backup' }));
   const options = { webhook_id: null, heartbeat_id: null, copies: IP, drill_days: 7 };
   const service = partial({ environment: 'prod', host: HOST, servers: [{ address: IP, ip: IP }], ...options });
   for (const name of ['programFiles', 'imageFiles'] as const)
@@ -245,16 +240,19 @@ async function setUpProduction(): Promise<void> {
   vi.spyOn(programs, 'programsDigest').mockResolvedValue(SUM);
   const answers = { 'ssh-keygen -y': `ssh-ed25519 ${'A'.repeat(68)}\n${IP}`, uname: 'x86_64', 'systemd-run': 'passed' };
   connection.answer = (script) => Object.entries(answers).find(([word]) => script.includes(word))?.[1] ?? '';
-  await installBackupAccount(context, backup);
+  const machine = await machineOf(context, service);
+  await backup.install(null);
   await settle(
-    ...[hasBackupAccount, removeBackupAccount].map((call) => call(context, backup)),
-    ...[installService, startService, hasService, replaceServiceKey].map((call) => call(context, service)),
+    ...[backup.isInstalled(), backup.remove()],
+    ...[installService(context, service, null), startService(context, service, machine), hasService(context, service)],
     openAccounts(context, [HOST], ['carol', 'Carol']),
-    ...[removeService(context, service, null), finishSetUp(context, service, partial({}))],
+    ...[machine.replaceKey(), machine.remove(), machine.admitOperator()],
   );
-  const backups = onBackupServer(HOST, project, partial({ environment: 'prod', cluster_id: 'c' }));
+  const backups = onBackupServer(HOST, project, 'prod', 'c');
   const manifest = partial({ id: 'id', kind: 'manual', size: 1 });
   const configuration = { resource: { quorate_service: { service: { host: { address: IP } } } } };
+  const stack = { ...configuration, locals: { quorate_hosts: [{ address: IP }] } };
+  const remains = remainsOnServers({ project, name: 'prod', configuration: stack });
   const audit = auditOnServer({ host: HOST, directory: PATH }, 'backup', project);
   await settle(
     ...[
@@ -263,7 +261,7 @@ async function setUpProduction(): Promise<void> {
       audit.add({ name: 'a.log.gz', body: Buffer.from('a') }),
     ],
     ...[backups.list(), backups.preserve(manifest, partial({})), (await backups.archive(manifest)).toArray()],
-    assertLost({ project, name: 'prod', servers: [HOST], operations: HOST, members: ['127.0.0.1'], lost: [] }),
+    assertLost({ project, name: 'prod', remains, members: ['127.0.0.1'], lost: [] }),
     checkOutsideHosts(partial({ configuration, project })),
   );
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { layoutOf } from '../../../src/operations/set-up/service-layout.js';
+import { layoutOf } from '../../../src/platforms/hosts/set-up/service-layout.js';
+import { serviceProperties } from '../../../src/platforms/service-unit.js';
 import { COPIES, SERVICE } from '../../support/platforms/hosts/set-up.js';
 import type { Scenario } from './scenario.js';
 
@@ -16,9 +17,11 @@ export function protectedBackups(scenario: Scenario): void {
   const onBackup = (script: string) => scenario.team.run(scenario.backup, `cd ${COPIES}; ${script}`);
   const sums = async () => (await onBackup("find . -name '*.snap' -o -name '*.json' | xargs sha256sum")).split('\n');
   const asService = (words: string) => {
-    const { properties, quorate } = layoutOf('prod');
-    const options = properties.map((one) => `--property='${one}'`).join(' ');
-    const run = `systemd-run --quiet --wait --pipe --collect ${options} ${quorate} ${words}`;
+    const { settings, quorate } = layoutOf('prod');
+    const options = serviceProperties(settings)
+      .map((one) => `--property='${one}'`)
+      .join(' ');
+    const run = `systemd-run --quiet --wait --pipe --collect ${options} ${quorate.join(' ')} ${words}`;
     return scenario.team.run(scenario.team.jump, `${run} < /dev/null 2>&1; echo "exit $?"`);
   };
 

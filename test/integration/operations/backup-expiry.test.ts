@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { linkSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { expiryScript } from '../../../src/operations/set-up/backup-expiry.js';
+import { expiryScript } from '../../../src/platforms/hosts/set-up/backup-expiry.js';
 import { DEFAULT_RETENTION } from '../../../src/schema/index.js';
 import { retained } from '../../../src/snapshots/index.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';

@@ -14,6 +14,7 @@ import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
 
 const signal = new AbortController().signal;
 const progress = () => undefined;
+const SERVICES = { type: 'hosts', services: true };
 
 describe.runIf(HAS_RIG)('on a stock server', () => {
   let rig: Rig;
@@ -59,6 +60,20 @@ describe.runIf(HAS_RIG)('on a stock server', () => {
     platform: hosts,
     project: await mkdtemp(join(dir, 'project-')),
     site: { type: 'hosts' },
+    setUpSite: SERVICES,
+    backups: {
+      environment: 'lab',
+      host: {
+        address: server.address,
+        user: 'admin',
+        port: 22,
+        host_key: server.hostKey,
+        identity_file: server.identityFile ?? null,
+      },
+      credentials_id: 'backup',
+      every: null,
+      keep: null,
+    },
     create,
     stop: async (id) => void (await rig.run(server.name, `systemctl stop quorate-lab-${id}`)),
     lose: async (id) =>

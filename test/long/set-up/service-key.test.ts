@@ -2,9 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openEnvironment } from '../../../src/environment/index.js';
-import { Account, type SetUpContext } from '../../../src/operations/set-up/accounts.js';
-import { openAccounts } from '../../../src/operations/set-up/personal-accounts.js';
-import { replaceServiceKey } from '../../../src/operations/set-up/service-key.js';
+import { Account } from '../../../src/platforms/hosts/set-up/accounts.js';
+import { openAccounts } from '../../../src/platforms/hosts/set-up/personal-accounts.js';
+import { OperationsHost } from '../../../src/platforms/hosts/set-up/service-host.js';
+import type { SetUpContext } from '../../../src/platforms/index.js';
 import { makeServers, type Server } from '../../support/platforms/hosts/servers.js';
 import { SERVICE } from '../../support/platforms/hosts/set-up.js';
 import { HAS_RIG, type Rig, startRig } from '../../support/stock/rig.js';
@@ -38,7 +39,7 @@ describe.runIf(HAS_RIG)('the servers after somebody has left', () => {
     await rig.run('operations', `printf '[Service]\\nExecStart=sleep 600\\n' > /etc/systemd/system/${SERVICE}.service`);
     const servers = [{ ...hostOf(server), ip: server.address }];
     const service = { host: hostOf(operations), servers, source_address: null };
-    await replaceServiceKey(context, service);
+    await new OperationsHost(context, service).replaceKey();
     await rig.run('operations', `install -m 600 ${HOME}/.ssh/id_ed25519 /root/copy`);
     const logIn = ({ address }: Server) => `${SSH} -i /root/copy ${SERVICE}@${address}`;
     const opens = () =>
@@ -51,7 +52,7 @@ describe.runIf(HAS_RIG)('the servers after somebody has left', () => {
     await rig.run('operations', `systemd-run --quiet --unit session ${logIn(server)} sleep 600`);
     await expect.poll(sessions).not.toBe('0');
 
-    await replaceServiceKey(context, service);
+    await new OperationsHost(context, service).replaceKey();
     expect(await opens()).toEqual(['no', 'no']);
     await expect.poll(() => rig.run('operations', 'systemctl is-active session || true')).not.toBe('active');
   });

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
-import { isRemote, PLATFORMS, type Site } from '../../../src/platforms/index.js';
+import { type DeclaredBackups, isRemote, keyServiceOf, PLATFORMS, type Site } from '../../../src/platforms/index.js';
 import type { Platform } from '../../../src/platforms/platform.js';
-import { machineId } from '../../../src/schema/index.js';
+import { assertUsable } from '../../../src/sandbox/index.js';
+import { machineId, type SealConfiguration } from '../../../src/schema/index.js';
 
 /** A platform in a new project, with what Terraform and accidents do to its machines. It ends with the test. */
 export interface Trial {
@@ -12,6 +13,10 @@ export interface Trial {
   readonly site: Site | undefined;
   /** Whether a `quorate_stock_machine` stands for each of its machines. @default false */
   readonly isStock?: boolean;
+  /** The site at which it offers most of the set-up. @default `site` */
+  readonly setUpSite?: Site;
+  /** Required if the platform has a place for backups. */
+  readonly backups?: DeclaredBackups;
   /** Creates a machine as far as a deploy does before it enrols it, and returns the id of its node. */
   create(environment: Environment, slot: string): Promise<string>;
   /** Switches a machine off without telling Quorate. */
@@ -19,6 +24,13 @@ export interface Trial {
   /** Deletes a machine without telling Quorate. */
   lose(id: string): Promise<void>;
 }
+
+/** A seal without credentials for each key service. */
+const SEALS: readonly SealConfiguration[] = [
+  { type: 'awskms', region: 'eu-west-1', kms_key_id: 'key' },
+  { type: 'azurekeyvault', tenant_id: 'tenant', vault_name: 'vault', key_name: 'key', client_id: 'client' },
+  { type: 'gcpckms', project: 'project', region: 'europe-west1', key_ring: 'ring', crypto_key: 'key' },
+];
 
 /** The tests that every platform has to pass. */
 export function platformContract(name: string, begin: () => Promise<Trial>): void {
@@ -32,6 +44,16 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
     const client = await open().platformClient();
     const ids = async () => (await client.machines()).map((machine) => machine.id);
     return { ...trial, open, environment, id, client, ids };
+  }
+
+  async function withSetUp() {
+    const trial = await begin();
+    const environment = openEnvironment(trial.project, 'lab', [trial.platform]);
+    const warnings: string[] = [];
+    const warn = (summary: string) => void warnings.push(summary);
+    const context = { environment, signal: new AbortController().signal, progress: () => undefined, warn };
+    const setUp = await trial.platform.setUp(trial.setUpSite ?? trial.site ?? { type: trial.platform.type });
+    return { ...trial, context, setUp, warnings };
   }
 
   describe(`the platform ${name}`, () => {
@@ -84,6 +106,51 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
       await client.release(id);
       expect(await ids()).toEqual([next]);
       await expect.poll(() => client.state(next)).toBe('running');
+    });
+
+    test('lets the sandbox use its key service with the login of the operator, or has it refused', async () => {
+      const { keyService } = (await begin()).platform;
+      if (keyService === null) return;
+      const seal = SEALS.find(({ type }) => type === keyService.seal) ?? expect.unreachable('add its seal to SEALS');
+      expect(keyServiceOf(seal)).toBe(keyService);
+      if (keyService.operatorIdentity === null)
+        return expect(() => assertUsable(seal)).toThrow(expect.objectContaining({ code: 'QRT-FENCE' }));
+      assertUsable(seal);
+      expect((await keyService.operatorIdentity(seal)).variables).not.toEqual({});
+    });
+
+    test('installs and removes its place for backups repeatedly, and reports whether it is there', async () => {
+      const { setUp, context, backups, warnings } = await withSetUp();
+      expect(backups !== undefined).toBe(setUp.backupPlace !== null);
+      if (!setUp.backupPlace || !backups) return;
+      const place = setUp.backupPlace(context, backups);
+      expect(await place.isInstalled()).toBe(false);
+      for (const prior of [null, backups]) {
+        await place.install(prior);
+        expect(await place.isInstalled()).toBe(true);
+      }
+      await place.remove();
+      await place.remove();
+      expect([await place.isInstalled(), warnings]).toEqual([false, []]);
+    });
+
+    test("keeps store and state of an environment apart, and from those of another, on the service's machine", async () => {
+      const { setUp, context, project, platform } = await withSetUp();
+      if (!setUp.serviceMachine) return;
+      const host = { address: 'operations.invalid', user: null, port: null, host_key: 'key', identity_file: null };
+      const placement = { host, servers: [], source_address: null };
+      const machine = setUp.serviceMachine(context, placement);
+      const environment = openEnvironment(project, 'other', [platform]);
+      const other = setUp.serviceMachine({ ...context, environment }, placement);
+      const { store, state } = machine.locations;
+      expect(store).not.toEqual(state);
+      const kept = [store, state, other.locations.store, undefined].map((location) => machine.keeps(location));
+      expect(kept).toEqual([true, true, false, false]);
+    });
+
+    test('is rebuilt from kits only if it can look for what a loss has left in its account', async () => {
+      const { setUp, platform } = await withSetUp();
+      if (platform.account !== null) expect(setUp.canRebuild).toBe(setUp.remains !== null);
     });
 
     test('names its machines to reviews and its nodes to Prometheus, and shares no name with another platform', async () => {

@@ -11,6 +11,7 @@ import { AgentClient, unixChannel } from '../../../src/channel/index.js';
 import { randomMachineAddress } from '../../../src/drivers/loopback.js';
 import { noMachine } from '../../../src/platforms/client.js';
 import { imagesOf, type ListedMachine, type PlatformClient } from '../../../src/platforms/index.js';
+import { NO_SET_UP } from '../../../src/platforms/no-set-up.js';
 import type { Platform } from '../../../src/platforms/platform.js';
 import { AGENT_PROGRAM, nodeIdOf } from '../../../src/schema/index.js';
 import { temporaryDir } from '../lib/helpers.js';
@@ -105,6 +106,8 @@ export async function inMemory() {
     images: () => imagesOf('process'),
     discovery: () => null,
     account: null,
+    setUp: async () => NO_SET_UP,
+    keyService: null,
   };
   return { platform, project, site: { type: 'memory' }, create, stop, destroy };
 }

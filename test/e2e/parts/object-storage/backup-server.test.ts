@@ -6,8 +6,8 @@ import type { SFTPWrapper } from 'ssh2';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { SftpBucket } from '../../../../src/object-storage/sftp/bucket.js';
 import { SftpConnection } from '../../../../src/object-storage/sftp/connection.js';
-import { listingScript, manifestsListed } from '../../../../src/operations/kits/server-listing.js';
-import { WRITE_ONCE_SFTP } from '../../../../src/operations/set-up/backup-server.js';
+import { WRITE_ONCE_SFTP } from '../../../../src/platforms/hosts/set-up/backup-server.js';
+import { listingScript, manifestsListed } from '../../../../src/platforms/hosts/set-up/stored-copies.js';
 import {
   allCopies,
   copyAll,

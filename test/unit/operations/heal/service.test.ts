@@ -17,7 +17,8 @@ test('root gets a service of the computer, which runs as the person who asked fo
   expect(file).toBe('/etc/systemd/system/quorate-heal-prod.service');
   expect(text).toContain('\nUser=ada\n');
   expect(text).toContain('\nWorkingDirectory=/srv/100%% ours\n');
-  expect(text).toContain('\nExecStart="/bin/echo" "it is $$5 and 20%%" "a \\"word\\""\n');
+  expect(text).toContain('\nExecStart=/bin/echo "it is $$5 and 20%%" "a \\"word\\""\n');
+  expect(text).toContain('\nEnvironment="PATH=/opt/terraform bin:/usr/bin"\n');
   expect(start).toContain('systemctl enable --now quorate-heal-prod.service');
 });
 

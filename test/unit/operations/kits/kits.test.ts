@@ -139,7 +139,7 @@ test('an export that cannot write the kits fails, and says that the shares are w
 test('a store that cannot be read counts as lost only if the operator says so, and a readable one never', async () => {
   const { dir, environment } = await team();
   const search = (...lost: string[]) =>
-    assertLost({ project: dir, name: 'test', servers: [], operations: undefined, members: [], lost });
+    assertLost({ project: dir, name: 'test', remains: undefined, members: [], lost });
   await expect(search('store')).rejects.toThrow('its store is in');
   await environment.store.put('cluster/spec', Buffer.from('damaged'));
   await expect(search()).rejects.toThrow('may still exist');

@@ -6,11 +6,12 @@ import { execa } from 'execa';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { HostShell } from '../../../../src/drivers/index.js';
-import { type RemoteFile, textFile, updateDirectory } from '../../../../src/operations/set-up/directory.js';
+import { textFile, updateDirectory } from '../../../../src/platforms/hosts/set-up/directory.js';
+import type { ServiceFile } from '../../../../src/platforms/index.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 /** Runs the scripts on this host. Returns the bytes that were sent. @param share of the input that arrives */
-async function update(path: string, files: readonly RemoteFile[], share = 1) {
+async function update(path: string, files: readonly ServiceFile[], share = 1) {
   const run = async (_: string, script: string, stream = Readable.from([])) => {
     const input = await buffer(stream);
     return (await execa('sh', ['-euc', script], { input: input.subarray(0, input.length * share) })).stdout;

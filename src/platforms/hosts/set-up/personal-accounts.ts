@@ -1,20 +1,19 @@
 // A person's own accounts on the servers. Quorate did not create them and does not change them, but it waits for their end.
-import type { Environment } from '../../environment/index.js';
-import { quotedWord } from '../../lib/index.js';
-import { MachineRegistry } from '../../platforms/index.js';
-import { type Host, visible } from '../../schema/index.js';
-import { onHost, type SetUpContext } from './accounts.js';
-import { serviceLogins } from './service-key.js';
+import { dirname } from 'node:path';
+import { HostShell } from '../../../drivers/index.js';
+import { quotedWord } from '../../../lib/index.js';
+import { type Host, visible } from '../../../schema/index.js';
+import { MachineRegistry } from '../../machine-registry.js';
+import type { ServicePlacement, SetUpContext } from '../../platform.js';
+import { onHost } from './accounts.js';
 
-/** The operations host, and the existing servers that have a node. */
-export async function serversOf(environment: Environment): Promise<readonly Host[]> {
-  // A lab keeps the disks of its machines where the registry would be.
-  const machines = (await environment.platformClient()).hosting
-    ? await new MachineRegistry(environment.store).all()
-    : [];
-  const operations = (await serviceLogins(environment))?.host;
-  const hosts = [operations, ...machines.map(({ host, released }) => (released ? undefined : host))];
-  return [...new Map(hosts.flatMap((host) => (host ? [[host.address, host]] : []))).values()];
+/** The operations host, and the servers that have a node. */
+export async function serversOf({ environment }: SetUpContext, service?: ServicePlacement): Promise<readonly Host[]> {
+  const machines = await new MachineRegistry(environment.store).all();
+  const servers = machines.flatMap(({ host, released }) => (host && !released ? host : []));
+  await HostShell.logInFirst(servers, dirname(environment.paths.root));
+  const hosts = service ? [service.host, ...servers] : servers;
+  return [...new Map(hosts.map((host) => [host.address, host])).values()];
 }
 
 /** One task for each account with one of these names that has not expired, or still runs processes. Changes nothing. */

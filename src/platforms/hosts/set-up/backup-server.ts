@@ -1,20 +1,22 @@
 // The account on the backup server, which can only add and read files in the directory of the copies (decision 073).
+import { dirname } from 'node:path/posix';
 import ssh2 from 'ssh2';
-import { newSshKeyPair } from '../../channel/index.js';
-import { keepSealCredentials, storedCredentials } from '../../custody/index.js';
-import { hexSha256, quotedWord } from '../../lib/index.js';
+import { newSshKeyPair } from '../../../channel/index.js';
+import { keepSealCredentials, storedCredentials } from '../../../custody/index.js';
+import { hexSha256, quotedWord } from '../../../lib/index.js';
 import {
   AUDIT_ARCHIVE_DIR,
-  BACKUP_FOLDER,
+  accountName,
+  copiesDirectory,
   DEFAULT_EVERY,
   DEFAULT_RETENTION,
+  isSameHost,
   QuorateError,
-} from '../../schema/index.js';
-import type { ConfigOf, quorateBackupServer } from '../../schema/resources/index.js';
-import { Account, onHost, type SetUpContext, writeFile } from './accounts.js';
+  reasonOf,
+} from '../../../schema/index.js';
+import type { BackupPlace, DeclaredBackups, SetUpContext } from '../../platform.js';
+import { Account, onHost, warnOfLeftover, writeFile } from './accounts.js';
 import { expiryScript, expiryUnits } from './backup-expiry.js';
-
-export type BackupServer = ConfigOf<(typeof quorateBackupServer)['attributes']>;
 
 const DROP_INS = '/etc/ssh/sshd_config.d';
 const UNITS = '/etc/systemd/system';
@@ -30,22 +32,38 @@ const RELOAD = `for unit in ssh sshd; do
   if systemctl --quiet is-active $unit.service; then systemctl reload $unit.service; break; fi
 done`;
 
-const rootOf = (environment: string) => `/srv/quorate-backup/${environment}`;
-/** Where the backup server has the copies of an environment's snapshots. */
-export const copiesDirectory = (environment: string): string => rootOf(environment) + BACKUP_FOLDER;
+export function backupServer(context: SetUpContext, server: DeclaredBackups): BackupPlace {
+  const user = accountName('backup', context.environment.name);
+  const remove = (one: DeclaredBackups) =>
+    removeBackupAccount(context, one).catch(warnOfLeftover(context, user, one.host, `userdel ${user}`));
+  async function install(prior: DeclaredBackups | null): Promise<void> {
+    const stays = prior !== null && isSameHost(prior.host, server.host);
+    try {
+      await installBackupAccount(context, server);
+    } catch (error) {
+      if (!stays) await remove(server);
+      if (!stays || prior.credentials_id !== server.credentials_id) throw error;
+      // The next refresh finds it again.
+      context.warn(`QRT-SET-UP: the backup account on ${server.host.address} was not restored`, reasonOf(error));
+    }
+    if (prior && !stays) await remove(prior);
+  }
+  return { install, isInstalled: () => hasBackupAccount(context, server), remove: () => remove(server) };
+}
 
 async function layoutOf({ environment }: SetUpContext) {
   const account = await Account.of('backup', environment);
-  const root = rootOf(environment.name);
+  const copies = copiesDirectory(environment.name);
+  const root = dirname(copies);
   const [settings, keys] = [`${DROP_INS}/${account.name}.conf`, `${DROP_INS}/${account.name}.keys`];
   const applies = (line: string) => `sshd -T -C user=${account.name},host=node,addr=192.0.2.1 | grep -qixF '${line}'`;
   const isConfined = `{ ${applies(`chrootdirectory ${root}`)} && ${applies(`forcecommand ${WRITE_ONCE_SFTP}`)}; }`;
   const [programs, timer] = [`/opt/${account.name}`, `${account.name}.timer`];
-  return { account, root, copies: copiesDirectory(environment.name), settings, keys, isConfined, programs, timer };
+  return { account, root, copies, settings, keys, isConfined, programs, timer };
 }
 
 /** The files that delete expired copies, by their paths. */
-async function expiryFiles(context: SetUpContext, { every, keep }: BackupServer): Promise<[string, string][]> {
+async function expiryFiles(context: SetUpContext, { every, keep }: DeclaredBackups): Promise<[string, string][]> {
   const { account, copies, programs, timer } = await layoutOf(context);
   const script = `${programs}/expire`;
   const units = expiryUnits(account.name, script);
@@ -56,8 +74,7 @@ async function expiryFiles(context: SetUpContext, { every, keep }: BackupServer)
   ];
 }
 
-/** Can be repeated. @throws QuorateError of {@link onHost} */
-export async function installBackupAccount(context: SetUpContext, server: BackupServer) {
+async function installBackupAccount(context: SetUpContext, server: DeclaredBackups) {
   const { host, credentials_id } = server;
   const { working } = context.environment;
   const { account, root, copies, settings, keys, isConfined, programs, timer } = await layoutOf(context);
@@ -95,8 +112,7 @@ systemctl --quiet enable --now ${timer}`;
   context.progress(`${host.address} takes the copies of snapshots in ${copies}`);
 }
 
-/** Whether the account is as a deploy leaves it. Changes nothing. */
-export async function hasBackupAccount(context: SetUpContext, server: BackupServer) {
+async function hasBackupAccount(context: SetUpContext, server: DeclaredBackups) {
   const { host, credentials_id } = server;
   const { account, copies, keys, isConfined, timer } = await layoutOf(context);
   const privateKey = await storedCredentials(context.environment.working, credentials_id);
@@ -112,7 +128,7 @@ export async function hasBackupAccount(context: SetUpContext, server: BackupServ
 }
 
 /** The copies stay. They go to root, because another account may get the user ID. */
-export async function removeBackupAccount(context: SetUpContext, { host }: BackupServer): Promise<void> {
+async function removeBackupAccount(context: SetUpContext, { host }: DeclaredBackups): Promise<void> {
   const { account, copies, settings, keys, programs, timer } = await layoutOf(context);
   const script = account.remove(`rm -f ${keys} ${settings}
 systemctl --quiet disable --now ${timer} 2> /dev/null || true

@@ -1,6 +1,6 @@
 // The script that deletes expired copies on the backup server, where no node may delete (decision 073).
-import { quotedWord } from '../../lib/index.js';
-import { AUDIT_ARCHIVE_DIR, AUDIT_RETENTION_DAYS, daysKept, type SnapshotSchedule } from '../../schema/index.js';
+import { quotedWord } from '../../../lib/index.js';
+import { AUDIT_ARCHIVE_DIR, AUDIT_RETENTION_DAYS, daysKept, type SnapshotSchedule } from '../../../schema/index.js';
 
 const DAY_S = 86_400;
 const DRAFT = String.raw`.*/\.[0-9a-f]{16}\.part`;

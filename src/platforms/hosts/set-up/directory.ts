@@ -1,52 +1,25 @@
 // Brings a directory on a server up to date. It needs no tar, which minimal installations lack.
-import { createReadStream } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
-import { join, relative } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
-import type { HostShell } from '../../drivers/index.js';
-import { hexSha256, quotedWord, sha256Of } from '../../lib/index.js';
+import type { HostShell } from '../../../drivers/index.js';
+import { hexSha256, quotedWord } from '../../../lib/index.js';
+import type { ServiceFile } from '../../platform.js';
 
-/** A file for a server. Its content travels on standard input, so it may be secret. */
-export interface RemoteFile {
-  /** Relative to the directory, without line breaks and backslashes. */
-  readonly name: string;
-  readonly mode: number;
-  readonly bytes: number;
-  readonly sha256: string;
-  readonly open: () => Readable;
-}
-
-export interface RemoteDirectory {
+interface RemoteDirectory {
   /** It exists. */
   readonly path: string;
   /** The account that owns it, and writes to it. */
   readonly user: string;
-  readonly files: readonly RemoteFile[];
+  /** Their content travels on standard input, so it may be secret. */
+  readonly files: readonly ServiceFile[];
   /** Subdirectories in which all other files are deleted. */
   readonly exclusive: readonly string[];
 }
 
 /** A file that only its owner can read. */
-export function textFile(name: string, text: string): RemoteFile {
+export function textFile(name: string, text: string): ServiceFile {
   const open = () => Readable.from([text]);
   return { name, mode: 0o600, bytes: Buffer.byteLength(text), sha256: hexSha256(text), open };
-}
-
-/** @param pinned the checksum that it must have. @default the one that it has now */
-export async function localFile(name: string, path: string, pinned?: string): Promise<RemoteFile> {
-  const { size: bytes, mode } = await stat(path);
-  const open = () => createReadStream(path, { highWaterMark: 1 << 20 });
-  return { name, mode: mode & 0o100 ? 0o755 : 0o644, bytes, sha256: pinned ?? (await sha256Of(path)), open };
-}
-
-/** All files below a local directory, which get this prefix. */
-export async function localFiles(prefix: string, dir: string): Promise<RemoteFile[]> {
-  const entries = (await readdir(dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
-  const files: RemoteFile[] = [];
-  for (const path of entries.map((entry) => join(entry.parentPath, entry.name)).sort())
-    files.push(await localFile(join(prefix, relative(dir, path)), path));
-  return files;
 }
 
 /** Each file gets its name only after its checksum has matched. */

@@ -1,17 +1,10 @@
 // The accounts that the set-up adds to servers. Their comment names their environment, and no other account is touched.
 import { dirname } from 'node:path';
-import { HostShell } from '../../drivers/index.js';
-import type { Environment } from '../../environment/index.js';
-import { quotedWord } from '../../lib/index.js';
-import { accountName, type Host } from '../../schema/index.js';
-import { readIdentity } from '../../state/index.js';
-
-export interface SetUpContext {
-  readonly environment: Environment;
-  readonly signal: AbortSignal;
-  readonly progress: (line: string) => void;
-  readonly warn: (summary: string, detail: string) => void;
-}
+import { HostShell } from '../../../drivers/index.js';
+import { quotedWord } from '../../../lib/index.js';
+import { accountName, type Host, reasonOf } from '../../../schema/index.js';
+import { readIdentity } from '../../../state/index.js';
+import type { SetUpContext } from '../../platform.js';
 
 /** Runs `work` with root's shell. @throws QuorateError of {@link HostShell.on} */
 export function onHost<T>(
@@ -22,10 +15,13 @@ export function onHost<T>(
   return HostShell.on(host, { project: dirname(environment.paths.root), signal }, work);
 }
 
-/** Whether two entries of a stack are the same server, whatever it is called. */
-export function isSameHost(one: Host, other: Host): boolean {
-  const key = one.host_key?.split(' ')[1];
-  return one.address === other.address || (key !== undefined && key === other.host_key?.split(' ')[1]);
+/** For `catch`: a server that cannot be cleaned up may be gone for good. @param commands that do it by hand */
+export function warnOfLeftover({ warn }: SetUpContext, user: string, { address }: Host, commands: string) {
+  return (error: unknown) =>
+    warn(
+      `the account ${user} may still be on ${address}`,
+      `${reasonOf(error)}\nIf that server returns, run there: ${commands}`,
+    );
 }
 
 /** Shell text for one account. */
@@ -41,7 +37,7 @@ export class Account {
     this.home = `/var/lib/${name}`;
   }
 
-  static async of(role: 'service' | 'backup', { name, store }: Environment): Promise<Account> {
+  static async of(role: 'service' | 'backup', { name, store }: SetUpContext['environment']): Promise<Account> {
     return new Account(accountName(role, name), (await readIdentity(store))?.id ?? '');
   }
 

@@ -1,31 +1,28 @@
 // The service's own login: a key that never leaves the operations host, and an account on each server of the cluster.
-import type { HostShell } from '../../drivers/index.js';
-import { quotedWord } from '../../lib/index.js';
-import { type Host, QuorateError, sshHostKey } from '../../schema/index.js';
-import { type Account, onHost, type SetUpContext, writeFile } from './accounts.js';
-import { asUser, type RemoteFile, textFile } from './directory.js';
-import type { Service } from './service-layout.js';
+import type { HostShell } from '../../../drivers/index.js';
+import { quotedWord } from '../../../lib/index.js';
+import { type Host, QuorateError, sshHostKey } from '../../../schema/index.js';
+import type { ServiceFile, ServicePlacement, SetUpContext } from '../../platform.js';
+import { type Account, onHost, writeFile } from './accounts.js';
+import { asUser, textFile } from './directory.js';
 
-type Server = Service['servers'][number];
+type Server = ServicePlacement['servers'][number];
 
 /** The service's name for its own host. It uses the store through SSH, as operators do. */
 export const OWN_HOST = 'quorate-store';
 
 /** Everything that the functions here need. `shell` is that of the operations host. */
-export interface Access<S = Service> {
+export interface Access {
   readonly context: SetUpContext;
   readonly account: Account;
-  readonly service: S;
+  readonly service: ServicePlacement;
   readonly shell: HostShell;
 }
-
-/** The part of the service that says where it logs in. */
-export type ServiceLogins = Pick<Service, 'host' | 'servers' | 'source_address'>;
 
 const sudoersOf = ({ name }: Account) => `/etc/sudoers.d/${name}`;
 
 /** Creates the key and the accounts. Returns the service's files for `ssh`. */
-export async function grantAccess(access: Access<ServiceLogins>): Promise<RemoteFile[]> {
+export async function grantAccess(access: Access): Promise<ServiceFile[]> {
   const { context, account, service } = access;
   const generate = `cd ${account.home}; mkdir -p .ssh
 [ -s .ssh/id_ed25519 ] || { rm -f .ssh/id_ed25519; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; }`;
@@ -57,7 +54,7 @@ ${writeFile(sudoersOf(account), `${account.name} ALL=(root) NOPASSWD: ALL\n`, '4
 }
 
 /** The line that admits the service's key at this address, and only from the operations host. */
-async function authorizedKey({ account, shell }: Access<unknown>, ip: string, source: string | null): Promise<string> {
+async function authorizedKey({ account, shell }: Access, ip: string, source: string | null): Promise<string> {
   const script = `${asUser(account.name, `ssh-keygen -y -P '' -f ${account.home}/.ssh/id_ed25519`)} | cut -d ' ' -f 1,2
 ip -o route get ${quotedWord(ip)} | sed -n 's/.* src \\([0-9a-f.:]*\\).*/\\1/p'`;
   const [key, routed] = (await shell.run("read the service's key", script)).split('\n');
@@ -67,7 +64,7 @@ ip -o route get ${quotedWord(ip)} | sed -n 's/.* src \\([0-9a-f.:]*\\).*/\\1/p'`
 
 /** Logs in as the service would. Returns the first failure; null if there is none. Changes nothing. */
 export async function loginFailure(
-  { account, shell }: Access<unknown>,
+  { account, shell }: Access,
   servers: readonly Server[],
 ): Promise<QuorateError | null> {
   const attempt = (name: string, command: string) =>
