@@ -135,7 +135,6 @@ export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
 export {
   deleteSpec,
-  deployedBefore,
   deployedBy,
   deployedWith,
   hasOlderPolicies,

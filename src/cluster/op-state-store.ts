@@ -1,11 +1,15 @@
 import * as z from 'zod';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../state/index.js';
 import { NO_NODE_RECORD, NO_OP_STATE, type OperationState } from './model/index.js';
 
 const KEY = 'cluster/facts';
 
-/** Only this class reads the state. A field that an older release did not write gets the value for "never happened". */
-const stored = z.looseObject({ nodes: z.record(z.string(), z.looseObject({})).default({}) });
+/** Requires every field of the template. */
+function withFieldsOf(template: object) {
+  return z.looseObject(Object.fromEntries(Object.keys(template).map((field) => [field, z.json()])));
+}
+
+const stored = withFieldsOf(NO_OP_STATE).extend({ nodes: z.record(z.string(), withFieldsOf(NO_NODE_RECORD)) });
 
 /** Keeps in the environment store what operations remember. Losing it costs time, never quorum. */
 export class OpStateStore {
@@ -18,11 +22,7 @@ export class OpStateStore {
   ) {}
 
   async read(): Promise<OperationState> {
-    const value = await this.store.get(KEY);
-    if (!value) return NO_OP_STATE;
-    const { nodes, ...opState } = decodeJson(stored, value.body, KEY);
-    const completed = Object.entries(nodes).map(([id, known]) => [id, { ...NO_NODE_RECORD, ...known }]);
-    return { ...NO_OP_STATE, ...opState, nodes: Object.fromEntries(completed) };
+    return ((await readDocument(this.store, KEY, stored)) as OperationState | undefined) ?? NO_OP_STATE;
   }
 
   async update(change: (opState: OperationState) => OperationState): Promise<void> {

@@ -11,12 +11,7 @@ import type { AuthorityKind, SigningAuthority } from './x509/keys.js';
 import { remoteSigner } from './x509/remote-key.js';
 
 const NAME = 'distant-authorities';
-/** Earlier releases stored only the certificate, which was always a root. */
-const kept = z.union([
-  z.string().transform((certificate) => ({ certificate, chain: '', anchor: null })),
-  authorityCertificate,
-]);
-const stored = z.object({ server: kept, client: kept });
+const stored = z.object({ server: authorityCertificate, client: authorityCertificate });
 
 /** Keys in a key service that never hands them out, by the names that an operator gave them. */
 export interface DistantKeys {

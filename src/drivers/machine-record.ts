@@ -15,8 +15,8 @@ import {
 /** `machine.json`: what the driver knows about a machine that it created. Nothing in it is secret. */
 export const machineRecord = z.object({
   id: machineId,
-  /** The driver that runs it. Machines of earlier versions are processes. */
-  driver: z.enum(['process', 'nspawn']).default('process'),
+  /** The driver that runs it. */
+  driver: z.enum(['process', 'nspawn']),
   environment: environmentName,
   role: z.enum(['member', 'seal']),
   slot: z.string(),

@@ -1,14 +1,7 @@
 import * as z from 'zod';
 import { serialized } from '../lib/index.js';
 import { host, imageDigest, machineId } from '../schema/index.js';
-import {
-  decodeJson,
-  type EnvironmentStore,
-  encodeJson,
-  isStoreKey,
-  readDocument,
-  StoreConflict,
-} from '../state/index.js';
+import { type EnvironmentStore, encodeJson, isStoreKey, readDocument, StoreConflict } from '../state/index.js';
 
 const DIR = 'machines/';
 
@@ -55,8 +48,8 @@ export class MachineRegistry {
   async all(): Promise<readonly EnrolledMachine[]> {
     const began = { until: performance.now() + RECENT_MS, changes };
     const keys = await this.store.list(DIR);
-    const values = await Promise.all(keys.map(async (key) => ({ key, value: await this.store.get(key) })));
-    const machines = values.flatMap(({ key, value }) => (value ? [decodeJson(enrolledMachine, value.body, key)] : []));
+    const found = await Promise.all(keys.map((key) => readDocument(this.store, key, enrolledMachine)));
+    const machines = found.filter((machine) => machine !== undefined);
     this.#recent = { machines, ...began };
     return machines;
   }

@@ -146,7 +146,7 @@ export const snapshotManifest = z.object({
    * Which generation of shares opens the snapshot (with an auto-seal: recovers it): the first one of the cluster, or
    * the rekey that made them. Not secret; null when the archive does not tell.
    */
-  shares: z.string().nullable().default(null),
+  shares: z.string().nullable(),
   index: z.number().int(),
   term: z.number().int(),
   /** Bytes. */

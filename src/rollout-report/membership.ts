@@ -8,7 +8,7 @@ export const nodeMoment = z.object({
   /** Whether its engine answers as the active node, or as a standby that hears the active node. */
   live: z.boolean(),
   /** False while its engine does not tell its state: `live` keeps its last value. */
-  told: z.boolean().default(true),
+  told: z.boolean(),
   /** Version of its engine; null while the engine does not tell it. */
   version: z.string().nullable(),
   /** The server that it runs on; left out where nodes share none. */

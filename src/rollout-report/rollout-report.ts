@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import semver from 'semver';
-import { isOfType, stepOf } from '../schema/index.js';
+import { isOfType } from '../schema/index.js';
 import { type JournalEntry, WHOLE } from '../state/index.js';
 import { gapOf, type Sample } from './canary/sample.js';
 import { leadersOf, type MembershipMoment, timeWithoutTolerance } from './membership.js';
@@ -92,9 +92,8 @@ function stepsOf(entries: readonly JournalEntry[], end: number): ReportedStep[] 
 }
 
 function begun(entry: JournalEntry, end: number): ReportedStep {
-  const { step, reason = null, voters = null, quorum = null, tolerance = null } = entry;
+  const { step, what = null, reason = null, voters = null, quorum = null, tolerance = null } = entry;
   const from = Date.parse(entry.when);
-  const what = stepOf(entry) ?? null;
   return {
     step,
     what,
@@ -110,8 +109,7 @@ function begun(entry: JournalEntry, end: number): ReportedStep {
 }
 
 function finish(steps: ReportedStep[], entry: JournalEntry): void {
-  const { step, state, when } = entry;
-  const what = stepOf(entry);
+  const { step, what, state, when } = entry;
   const isSame = (one: ReportedStep) => (what ? isDeepStrictEqual(one.what, what) : one.step === step);
   const index = steps.findIndex((one) => one.state === 'unfinished' && isSame(one));
   const found = steps[index];
@@ -125,9 +123,9 @@ function finish(steps: ReportedStep[], entry: JournalEntry): void {
  * joined as durable non-voters.
  */
 function riskWindow(steps: readonly ReportedStep[], ended: number): ReportedWindow | null {
-  const first = steps.find((step) => isOfType(stepOf(step), 'join') && stepOf(step)?.['nonVoter'] === false);
+  const first = steps.find(({ what }) => isOfType(what, 'join') && what?.['nonVoter'] === false);
   if (!first) return null;
-  const votes = steps.find((step) => isOfType(stepOf(step), 'release') && step.state === 'done');
+  const votes = steps.find(({ what, state }) => isOfType(what, 'release') && state === 'done');
   return { from: first.from, to: votes?.to ?? ended };
 }
 

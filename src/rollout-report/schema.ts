@@ -3,12 +3,7 @@ import { stepRecord } from '../schema/index.js';
 import { sample } from './canary/sample.js';
 import { membershipMoment } from './membership.js';
 
-/** Earlier releases stored negative numbers. */
-const tolerance = z
-  .number()
-  .int()
-  .overwrite((value) => Math.max(0, value))
-  .nullable();
+const tolerance = z.number().int().nonnegative().nullable();
 
 /** What a cluster ran before or after; `version` is null where it could not be read. */
 export const release = z.object({
@@ -23,7 +18,7 @@ export type Release = z.infer<typeof release>;
 export const reportedStep = z.object({
   step: z.string(),
   /** The step as data; null for one that only has words. */
-  what: stepRecord.nullable().default(null),
+  what: stepRecord.nullable(),
   reason: z.string().nullable(),
   state: z.enum(['done', 'failed', 'unfinished']),
   /** Milliseconds since the epoch. */
@@ -83,13 +78,13 @@ export const rolloutReportSchema = z.object({
   leaders: z.array(z.string()),
   /** Lowest number of servers that could still have failed, at any recorded moment; null when that is unknown. */
   lowest_tolerance: tolerance,
-  /** Observed time with a tolerance of 0, in milliseconds; `unheard_ms` may hide more. Left out by earlier releases. */
-  no_tolerance_ms: z.number().optional(),
+  /** Observed time with a tolerance of 0, in milliseconds; `unheard_ms` may hide more. Null when it is unknown. */
+  no_tolerance_ms: z.number().nullable(),
   /**
    * Longest time, in milliseconds, for which a voter did not tell its state (it was silent, or heard no leader) and
    * counted by its last known state. From ten seconds on, `lowest_tolerance` is unknown unless it is 0.
    */
-  unheard_ms: z.number().default(0),
+  unheard_ms: z.number(),
   /** Time in which an unplanned election could have made the new version lead; null when there was no such risk. */
   risk_window: reportedWindow.nullable(),
   /**
@@ -101,9 +96,9 @@ export const rolloutReportSchema = z.object({
   membership: z.array(membershipMoment),
   /** Null when nothing was measured: the stack turned it off, or has no load balancer. */
   canary: reportedCanary.nullable(),
-  /** A second client, which keeps its connections. Left out without a measurement, and by earlier releases. */
+  /** A second client, which keeps its connections. Left out without a measurement. */
   kept_canary: reportedCanary.optional(),
-  /** The writes of both clients, which never retry. Left out without a write, and by earlier releases. */
+  /** The writes of both clients, which never retry. Left out without a write. */
   requests: z.object({ total: z.number().int(), failed: z.number().int(), slowest_ms: z.number() }).optional(),
 });
 export type RolloutReport = z.infer<typeof rolloutReportSchema>;

@@ -33,7 +33,7 @@ export function lowestToleranceText({
   if (lowest === null) return unheard > 0 ? `unknown (${silence()})` : null;
   if (membership.some((moment) => quorumOf(moment).isLost)) return '0 (no quorum)';
   if (unheard < SILENCE_MS) return duration ? `0 for ${seconds(duration)}` : String(lowest);
-  if (duration === undefined) return `0 (${silence()})`;
+  if (duration === null) return `0 (${silence()})`;
   const most = mostTimeWithoutTolerance(membership, to);
   return `0 for ${seconds(duration)}${most > duration ? ` to ${seconds(most)}` : ''} (${silence()})`;
 }

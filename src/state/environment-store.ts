@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { tryParseJson } from '../lib/index.js';
-import { QuorateError } from '../schema/index.js';
+import { QuorateError, upgradeDocument } from '../schema/index.js';
 import { isStoreKey, STORE_ROOTS } from './store-keys.js';
 
 /** A value as the store holds it. */
@@ -154,15 +154,16 @@ export function encodeJson(value: unknown): Uint8Array {
 }
 
 /**
- * Parses stored bytes. Parsers quote what they read, and stores hold secrets, so the error names the key and the
- * fields only.
+ * Parses stored bytes of any release into the current form. Parsers quote what they read, and stores hold secrets, so
+ * the error names the key and the fields only.
  *
- * @throws QuorateError `QRT-STORE-CORRUPT`
+ * @param key selects the migrations
+ * @throws QuorateError `QRT-STORE-CORRUPT`; `QRT-OLDER-QUORATE` when a newer Quorate wrote it
  */
 export function decodeJson<T>(schema: z.ZodType<T>, body: Uint8Array, key: string): T {
   const parsed = tryParseJson(Buffer.from(body).toString('utf8'));
   if (parsed === undefined) throw corrupt(key, 'it is not JSON');
-  const result = schema.safeParse(parsed);
+  const result = schema.safeParse(upgradeDocument(key, parsed));
   if (result.success) return result.data;
   const fields = [...new Set(result.error.issues.map((issue) => issue.path.join('.') || '(top)'))];
   throw corrupt(key, `these fields are not as expected: ${fields.join(', ')}`);
@@ -172,6 +173,6 @@ function corrupt(key: string, reason: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-CORRUPT',
     `${key} in the environment store cannot be understood: ${reason}`,
-    'It was changed manually or written by another release. Restore it from a copy; do not delete it before you know what it held.',
+    'It was changed manually or damaged. Restore it from a copy; do not delete it before you know what it held.',
   );
 }

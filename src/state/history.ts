@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { onCode } from '../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
+import { type EnvironmentStore, encodeJson, readDocument, StoreConflict } from './environment-store.js';
 import { type JournalEntry, journalEntry, listOperations, readEntries } from './journal.js';
 
 const DIR = 'history/operations/';
@@ -39,10 +39,7 @@ export async function readHistory(
   store: EnvironmentStore,
   last = Number.POSITIVE_INFINITY,
 ): Promise<readonly (readonly JournalEntry[])[]> {
-  const kept = (await store.list(DIR)).map((key) => async () => {
-    const value = await store.get(key);
-    return value ? decodeJson(past, value.body, key).entries : [];
-  });
+  const kept = (await store.list(DIR)).map((key) => async () => (await readDocument(store, key, past))?.entries ?? []);
   const present = (await listOperations(store)).map(
     (keys) => async () => (await readEntries(store, keys)).map(({ entry }) => entry),
   );

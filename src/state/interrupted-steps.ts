@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hasCode, type StepRecord, stepOf } from '../schema/index.js';
+import { hasCode, type StepRecord } from '../schema/index.js';
 import type { EnvironmentStore } from './environment-store.js';
 import { type JournalEntry, listOperations, readEntries, WHOLE } from './journal.js';
 
@@ -21,7 +21,7 @@ export async function interruptedSteps(
     if (begun?.kind !== kind) break;
     const entries = await readable(store, rest);
     if (entries.some(({ step, state }) => step === WHOLE && state === 'done')) break;
-    steps.push(...[begun, ...entries].flatMap((entry) => stepOf(entry) ?? []));
+    steps.push(...[begun, ...entries].flatMap((entry) => entry.what ?? []));
   }
   return steps.filter((step, index) => steps.findIndex((other) => isDeepStrictEqual(other, step)) === index);
 }
@@ -33,7 +33,7 @@ async function readable(store: EnvironmentStore, keys: readonly string[]): Promi
   try {
     return (await readEntries(store, keys)).map(({ entry }) => entry);
   } catch (error) {
-    if (hasCode(error, 'QRT-STORE-CORRUPT')) return [];
+    if (hasCode(error, 'QRT-STORE-CORRUPT', 'QRT-OLDER-QUORATE')) return [];
     throw error;
   }
 }

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { type AnyStep, describeStep, stepRecord, visible } from '../schema/index.js';
 import { who } from './actor.js';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
+import { type EnvironmentStore, encodeJson, readDocument, StoreConflict } from './environment-store.js';
 
 const JOURNAL = 'journal/';
 
@@ -74,8 +74,8 @@ export async function readJournal(store: EnvironmentStore, after?: string): Prom
 export async function readEntries(store: EnvironmentStore, keys: readonly string[]): Promise<PlacedEntry[]> {
   const placed: PlacedEntry[] = [];
   for (const key of keys) {
-    const value = await store.get(key);
-    if (value) placed.push({ key, entry: decodeJson(journalEntry, value.body, key) });
+    const entry = await readDocument(store, key, journalEntry);
+    if (entry) placed.push({ key, entry });
   }
   return placed;
 }
@@ -117,18 +117,13 @@ export const journalEntry = z.object({
   token: z.number().int(),
   /** The step in the words of the version that wrote it, or `operation` for the start and the end of the whole. */
   step: words,
-  /** The step as data, for programs; released versions wrote none (`stepOf` reads those). */
+  /** The step as data, for programs. */
   what: stepRecord.optional(),
   state: z.enum(['started', 'done', 'failed']),
   reason: words.optional(),
   voters: z.number().int().optional(),
   quorum: z.number().int().optional(),
-  /** Earlier releases stored negative numbers. */
-  tolerance: z
-    .number()
-    .int()
-    .overwrite((value) => Math.max(0, value))
-    .optional(),
+  tolerance: z.number().int().nonnegative().optional(),
   /** The result: the id of a new node, or the code and message of an error. */
   result: words.optional(),
   /** At the start of an operation: who approved it, as whoever ran it says. */

@@ -80,7 +80,7 @@ async function onServers(from: string, to: string): Promise<Run> {
     const [client] = await withClients(access, [[addresses[0]]], async () =>
       Object.assign(run, await profiledDeploy(lab, 'upgrade', UPGRADE)),
     );
-    const { canary, no_tolerance_ms = Number.NaN } = lastReport(lab).report;
+    const { canary, no_tolerance_ms } = lastReport(lab).report;
     if (canary?.lost !== 0) throw new Error('writes were lost, or not measured');
     const [moved = 0] = client.moves;
     const move = client.gaps.findLast(({ to }) => to <= moved) ?? { from: 0, to: 0 };
@@ -101,7 +101,7 @@ async function onServers(from: string, to: string): Promise<Run> {
       'gap of the upgrade, with one': client.gapMs / 1000,
       'gap of its leadership move': (move.to - move.from) / 1000,
       'gap in its report': (canary.gap?.ms ?? Number.NaN) / 1000,
-      'time without tolerance': no_tolerance_ms / 1000,
+      'time without tolerance': (no_tolerance_ms ?? Number.NaN) / 1000,
     };
   } finally {
     await rented.stop();

@@ -40,7 +40,7 @@ const known = z.object({
  * Names a set of shares, also in snapshots: `initial` for the shares from the initialization, otherwise the nonce of
  * the rekey operation that created the set, which the engine keeps in its storage. Not secret.
  */
-const generation = z.string().default('initial');
+const generation = z.string();
 
 /** The shares that one rekey operation created, possibly for other holders and in another number. */
 const shareSet = z.object({
@@ -59,11 +59,11 @@ const rekeyed = z.object({
   /** Generation of the shares in use. */
   generation,
   /** Shares that the engine returned. They come into force once their holders have verified them. */
-  pending: shareSet.nullable().default(null),
+  pending: shareSet.nullable(),
   /** Sets that are not in use, oldest first. A snapshot with a Shamir seal needs the shares of that time. */
-  former: z.array(shareSet).default([]),
+  former: z.array(shareSet),
   /** When each generation came into force (ISO 8601), oldest first. Before the first one, `initial` was in use. */
-  in_force: z.array(z.object({ since: z.string(), generation: z.string() })).default([]),
+  in_force: z.array(z.object({ since: z.string(), generation: z.string() })),
   /** The generations that began with a new root key, each with the master key that a peer seal had then. */
   rotations: z.array(z.object({ generation: z.string(), master: z.string().nullable() })).optional(),
 });

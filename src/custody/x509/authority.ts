@@ -18,9 +18,9 @@ import {
 export const authorityCertificate = z.object({
   certificate: z.string(),
   /** The intermediate certificates between the CA and its root; empty if the CA is a root itself. */
-  chain: z.string().default(''),
+  chain: z.string(),
   /** The external root above the CA; null if the CA is a root itself. */
-  anchor: z.string().nullable().default(null),
+  anchor: z.string().nullable(),
 });
 type AuthorityCertificate = z.infer<typeof authorityCertificate>;
 

@@ -17,7 +17,7 @@ import { type Environment, withCopies } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
 import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { locationOf } from '../secrets/stored.js';
 import { keepDrill, type RestoreDrill } from './restore-record.js';
@@ -211,9 +211,8 @@ const stored = z.object({
 type PlantedCanary = z.infer<typeof stored>;
 
 /** The canary that every later snapshot of this cluster must contain; null before the first drill. */
-async function plantedCanary(store: EnvironmentStore, clusterId: string): Promise<PlantedCanary | null> {
-  const value = await store.get(KEY);
-  const canary = value && decodeJson(stored, value.body, KEY);
+export async function plantedCanary(store: EnvironmentStore, clusterId: string): Promise<PlantedCanary | null> {
+  const canary = await readDocument(store, KEY, stored);
   return canary?.cluster_id === clusterId ? canary : null;
 }
 

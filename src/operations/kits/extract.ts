@@ -5,7 +5,7 @@ import { type ClusterSpec, runtimeConfigurationOf } from '../../cluster/index.js
 import { type EntryIn, FileSigner, SealedStore, sealedEntry } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 import { credentialsIdOf, masterFingerprints } from '../../schema/index.js';
-import { isStoreKey } from '../../state/index.js';
+import { decodeJson, isStoreKey } from '../../state/index.js';
 import type { CurrentShares } from '../backup/records.js';
 
 const CIPHER = 'aes-256-gcm';
@@ -72,7 +72,7 @@ export function decryptExtract(text: string, key: Uint8Array): StoreExtract | un
     const cipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
     cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
     const plain = Buffer.concat([cipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]);
-    return storeExtract.parse(JSON.parse(plain.toString()));
+    return decodeJson(storeExtract, plain, 'the extract of the kits');
   } catch {
     return undefined;
   }

@@ -4,8 +4,8 @@ import { buffer } from 'node:stream/consumers';
 import { extract, pack } from 'tar-stream';
 import * as z from 'zod';
 import type { HolderKeys } from '../../custody/index.js';
-import { tryParseJson } from '../../lib/index.js';
-import { environmentName, QuorateError, snapshotStorage, visible } from '../../schema/index.js';
+import { environmentName, onCode, QuorateError, snapshotStorage, visible } from '../../schema/index.js';
+import { decodeJson } from '../../state/index.js';
 
 export const LARGEST_KIT_BYTES = 4 * 1024 ** 2;
 const DESCRIPTION = 'kit.json';
@@ -56,20 +56,28 @@ export async function packKit(kit: KitDescription, page: string, shares: Readonl
  * Decrypts a kit and its shares, or a holder's reply, which is the JSON of an open kit.
  *
  * @param name of its file, for errors
- * @throws QuorateError `QRT-PRIVATE-KEY`, `QRT-KIT`
+ * @throws QuorateError `QRT-PRIVATE-KEY`, `QRT-KIT`, `QRT-OLDER-QUORATE`
  */
 export async function unpackKit(name: string, encrypted: Uint8Array, keys: HolderKeys): Promise<OpenKit> {
   const decrypt = async (message: Uint8Array) => (await keys.decrypt(message)) ?? Promise.reject(noKey(name));
   const content = await decrypt(encrypted);
-  const reply = openKit.safeParse(tryParseJson(content.toString())).data;
+  const reply = decodeKit(openKit, content, name);
   if (reply) return reply;
   const files = await filesIn(content).catch(() => new Map<string, Buffer>());
-  const kit = description.safeParse(tryParseJson(`${files.get(DESCRIPTION)}`)).data;
-  if (!kit)
-    throw kitError(`${name} is not a recovery kit, or is from a newer Quorate`, 'Specify a file kit-*.tar.gpg.');
+  const kit = decodeKit(description, files.get(DESCRIPTION) ?? Buffer.alloc(0), name);
+  if (!kit) throw kitError(`${name} is not a recovery kit`, 'Specify a file kit-*.tar.gpg.');
   const shares: Record<string, string> = {};
   for (const [file, message] of files) if (file.endsWith('.pgp')) shares[file] = `${await decrypt(message)}`.trim();
   return { ...kit, shares };
+}
+
+/** Undefined if the bytes are something else. */
+function decodeKit<T>(schema: z.ZodType<T>, body: Uint8Array, name: string): T | undefined {
+  try {
+    return decodeJson(schema, body, `the kit ${name}`);
+  } catch (error) {
+    return onCode(undefined, 'QRT-STORE-CORRUPT')(error);
+  }
 }
 
 async function filesIn(archive: Buffer): Promise<Map<string, Buffer>> {

@@ -11,7 +11,7 @@ import {
   summaryLine,
 } from '../../rollout-report/index.js';
 import { QuorateError, reasonOf, type Step } from '../../schema/index.js';
-import { DiskStore, decodeJson, encodeJson, readLatestOperation } from '../../state/index.js';
+import { DiskStore, encodeJson, readDocument, readLatestOperation } from '../../state/index.js';
 import type { Operation } from '../job/operate.js';
 import { type MembershipChange, MembershipWatch, membershipChange } from './membership-watch.js';
 import { WriteMeasurement } from './write-measurement.js';
@@ -136,10 +136,8 @@ export async function latestMeasurement(environment: Environment): Promise<reado
   const [first] = await readLatestOperation(environment.store);
   if (first === undefined) return [];
   const key = `reports/${first.entry.operation}`;
-  const stored = await environment.store.get(`${key}.json`);
-  return stored
-    ? [summaryLine(decodeJson(rolloutReportSchema, stored.body, key)), await reportLine(environment, key)]
-    : [];
+  const report = await readDocument(environment.store, `${key}.json`, rolloutReportSchema);
+  return report ? [summaryLine(report), await reportLine(environment, key)] : [];
 }
 
 /**

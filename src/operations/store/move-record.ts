@@ -27,7 +27,7 @@ const moving = z.object({
   schema: z.literal(1),
   /** Null for a local store. */
   from: storeLocation.nullable(),
-  /** Identifies the local store. Missing in the records of earlier releases. */
+  /** Identifies the local store; left out for a shared one, or if it is not known. */
   checkout: z.string().optional(),
   /** The old store is abandoned, and this is the only one. */
   committed: z.boolean().optional(),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { imageDigest, machineId, runOptions } from '../../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson } from '../../state/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 
 const DIR = 'machines/';
 
@@ -46,8 +46,7 @@ export class Generations {
   }
 
   async get(id: string): Promise<Generation | undefined> {
-    const value = await this.store.get(`${DIR}${id}`);
-    const known = value && decodeJson(record, value.body, `${DIR}${id}`);
+    const known = await readDocument(this.store, `${DIR}${id}`, record);
     const isAssumedDeleted = runOptions(process.env).deletedServers?.split(',').includes(id);
     return known && isAssumedDeleted ? { ...known, deleted: true } : known;
   }

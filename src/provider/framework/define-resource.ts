@@ -1,3 +1,4 @@
+import { type Format, stateFormat, upgrade } from '../../schema/index.js';
 import type { Attributes, ResourceSchema } from '../../schema/resources/index.js';
 import type { ProviderCalls } from '../protocol/index.js';
 import { applyResource } from './apply-resource.js';
@@ -34,14 +35,15 @@ function assemble<A extends Attributes, TContext>(
   refuseUnreachableUpdates(declaration, handlers);
   const { type, attributes, shapes, description } = declaration;
   const schema = new ObjectSchema(type, attributes, shapes);
+  const format = stateFormat(declaration);
   return {
     type,
-    schema: terraformSchema(attributes, shapes, description),
+    schema: terraformSchema(attributes, shapes, description, format.version),
     decode: (value) => schema.decode(value),
     absent: schema.encode(null),
     validate: (request, context) =>
       validateResource(schema, handlers, request, new HandlerCall(context, undefined, type)),
-    upgrade: (request, context) => upgradeResource(schema, request, new HandlerCall(context, undefined, type)),
+    upgrade: (request, context) => upgradeResource(schema, format, request, new HandlerCall(context, undefined, type)),
     read: (request, context, provider) =>
       readResource(schema, handlers, request, new HandlerCall(context, provider, type)),
     plan: (request, context, provider) =>
@@ -137,14 +139,16 @@ async function importResource<A extends Attributes, TContext>(
   }
 }
 
-/** Converts stored state to the current schema: attributes that were added since then are null. */
+/** Migrates stored state. Terraform calls this for every object that it reads, also of the current version. */
 async function upgradeResource<A extends Attributes>(
   schema: ObjectSchema<A>,
-  request: UpgradeCall['request'],
+  format: Format,
+  { raw_state, version }: UpgradeCall['request'],
   call: HandlerCall<unknown>,
 ): Promise<UpgradeCall['response']> {
   try {
-    const object = schema.decodeStored(request.raw_state?.json ?? new Uint8Array());
+    const stored = JSON.parse(Buffer.from(raw_state?.json ?? []).toString('utf8'));
+    const object = schema.fromState(upgrade(format, stored, version, `the state of ${schema.name}`));
     return { upgraded_state: schema.encode(object), diagnostics: call.diagnostics };
   } catch (error) {
     call.fail(error, `reading the stored state of ${schema.name}`);

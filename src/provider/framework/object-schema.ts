@@ -4,10 +4,10 @@ import {
   type CtyObject,
   type CtyType,
   type CtyValue,
+  conform,
   type Diagnostic,
   type DynamicValue,
   decodeDynamicValue,
-  decodeStoredState,
   encodeDynamicValue,
   formatPath,
   isUnknown,
@@ -45,8 +45,9 @@ export class ObjectSchema<A extends Attributes> {
     return asObject(decodeDynamicValue(value, this.#type));
   }
 
-  decodeStored(json: Uint8Array): CtyObject | null {
-    return asObject(decodeStoredState(json, this.#type));
+  /** Missing attributes become null, and unknown ones are dropped. */
+  fromState(stored: unknown): CtyObject | null {
+    return asObject(conform(stored, this.#type, 'drop', 'state'));
   }
 
   /** @throws Error when a value does not fit the schema. */

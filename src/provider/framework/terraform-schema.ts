@@ -22,12 +22,12 @@ export function ctyObjectOf(shapes: Shapes): CtyType {
 }
 
 /** The schema as `GetProviderSchema` sends it. */
-export function terraformSchema(attributes: Attributes, shapes: Shapes, description?: string): WireSchema {
+export function terraformSchema(attributes: Attributes, shapes: Shapes, description?: string, version = 0): WireSchema {
   const wire = Object.entries(attributes).flatMap(([name, attribute]) => {
     const shape = shapes[name];
     return shape ? [wireAttribute(name, attribute, shape)] : [];
   });
-  return { version: 0, block: { attributes: wire, ...(description && { description }) } };
+  return { version, block: { attributes: wire, ...(description && { description }) } };
 }
 
 function wireAttribute(name: string, { kind, description }: Attribute, shape: AttributeType): WireAttribute {

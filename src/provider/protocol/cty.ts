@@ -52,7 +52,7 @@ export function isKnownAs<T>(value: unknown): value is T {
   return isWhollyKnown(value);
 }
 
-/** Members that the type does not have are refused as our own typo, or dropped as leftovers of an older state. */
+/** Members that the type does not have are refused as our own typo, or dropped from another release's state. */
 export type Leftovers = 'refuse' | 'drop';
 
 /**

@@ -22,7 +22,7 @@ export function decodeDynamicValue(value: DynamicValue | null | undefined, type:
   if (value?.msgpack?.length) {
     return conform(decode(value.msgpack, { extensionCodec, useBigInt64: true }), type, 'refuse');
   }
-  if (value?.json?.length) return conform(parseJson(value.json), type, 'refuse');
+  if (value?.json?.length) return conform(JSON.parse(Buffer.from(value.json).toString('utf8')), type, 'refuse');
   return null;
 }
 
@@ -36,15 +36,6 @@ export function encodeUntyped(object: UntypedObject | null): DynamicValue {
 export function decodeUntyped(value: DynamicValue | null | undefined): UntypedObject | null {
   if (!value?.msgpack?.length) return null;
   return decode(value.msgpack, { extensionCodec, useBigInt64: true }) as UntypedObject | null;
-}
-
-/** Reads an object from stored state (JSON, maybe of an older version): new attributes are null, old ones dropped. */
-export function decodeStoredState(json: Uint8Array, type: CtyType): CtyValue {
-  return conform(parseJson(json), type, 'drop', 'state');
-}
-
-function parseJson(bytes: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(bytes).toString('utf8'));
 }
 
 /** Sends fractions as decimal text: a double of 0.1 is not the 0.1 that Terraform read in the configuration. */

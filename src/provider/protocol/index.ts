@@ -1,8 +1,7 @@
 export type { CtyObject, CtyType, CtyValue } from './cty.js';
-export { isKnownAs, isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
+export { conform, isKnownAs, isUnknown, isWhollyKnown, UNKNOWN, type Unknown } from './cty.js';
 export {
   decodeDynamicValue,
-  decodeStoredState,
   decodeUntyped,
   encodeDynamicValue,
   encodeUntyped,

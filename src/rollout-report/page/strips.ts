@@ -1,4 +1,4 @@
-import { type StepType, stepOf } from '../../schema/index.js';
+import type { StepType } from '../../schema/index.js';
 import { type MembershipMoment, type NodeMoment, quorumOf } from '../membership.js';
 import { isReturn } from '../rollout-report.js';
 import type { ReportedCanary, ReportedStep, RolloutReport } from '../schema.js';
@@ -26,7 +26,7 @@ export function stepStrip(steps: readonly ReportedStep[], frame: Frame): Strip {
 }
 
 function rowOf(reported: ReportedStep): string {
-  const type = stepOf(reported)?.type;
+  const type = reported.what?.type;
   return type === undefined ? reported.step : (ROWS[type] ?? type.replaceAll('-', ' '));
 }
 

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import type { Migration } from '../migrations/format.js';
 import { type AttributeType, attributeTypeOf } from './attribute-type.js';
 
 /**
@@ -79,6 +80,8 @@ export interface ResourceSchema<A extends Attributes = Attributes> {
   readonly attributes: A;
   /** Shape of each attribute, derived from its zod type. */
   readonly shapes: { readonly [K in keyof A]: AttributeType };
+  /** Each converts a state from the schema version that is its index to the next. */
+  readonly upgraders: readonly Migration[];
 }
 
 /**
@@ -92,11 +95,18 @@ export function resourceSchema<A extends Attributes>(
   type: string,
   description: string,
   attributes: A,
+  upgraders: readonly Migration[] = [],
 ): ResourceSchema<A> {
   const shapes = Object.entries(attributes).map(([name, { type: zodType }]) => {
     const where = `${type}.${name}`;
     if (!/^[a-z][a-z0-9_]*$/.test(name)) throw new Error(`${where} is not a Terraform name: expected snake_case.`);
     return [name, attributeTypeOf(zodType, where)] as const;
   });
-  return { type, description, attributes, shapes: Object.fromEntries(shapes) as ResourceSchema<A>['shapes'] };
+  return {
+    type,
+    description,
+    attributes,
+    upgraders,
+    shapes: Object.fromEntries(shapes) as ResourceSchema<A>['shapes'],
+  };
 }

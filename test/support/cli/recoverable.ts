@@ -31,7 +31,7 @@ export async function initialize(
     ...{ schema: 1, state: 'confirmed', cluster: deployed.name, cluster_id: ORIGIN.cluster_id },
     ...{ operation, node_id: THREE[0], seal: change.seal?.type ?? 'shamir', kind: 'unseal' },
     ...{ intended: now, replied: now, confirmed: now, root_revoked: now, root_token: null },
-    ...sharesFor(holders),
+    ...{ ...sharesFor(holders), pending: null, former: [], in_force: [] },
   }) as EntryIn<'confirmed'>;
   const sealed = new SealedStore(environment.store, deployed.name);
   await writeSpec(environment.store, deployed);

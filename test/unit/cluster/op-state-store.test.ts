@@ -9,17 +9,21 @@ describe('the records of operations', () => {
     expect(await new OpStateStore(new MemoryStore()).read()).toEqual(NO_OP_STATE);
   });
 
-  it('have the value for "never happened" where an older release wrote nothing', async () => {
+  it.each([
+    ['peakVoters', { ...NO_OP_STATE, peakVoters: undefined }],
+    ['nodes.a.joinAskedAt', { ...NO_OP_STATE, nodes: { a: { ...NO_NODE_RECORD, joinAskedAt: undefined } } }],
+  ])('are refused without %s, which every release wrote', async (field, stored) => {
     const store = new MemoryStore();
-    await store.put(
-      'cluster/facts',
-      encodeJson({ peakVoters: 3, someday: 'unknown', nodes: { a: { joinAskedAt: 7 } } }),
-    );
-    expect(await new OpStateStore(store).read()).toMatchObject({
-      ...NO_OP_STATE,
-      peakVoters: 3,
-      nodes: { a: { ...NO_NODE_RECORD, joinAskedAt: 7 } },
-    });
+    await store.put('cluster/facts', encodeJson(stored));
+    const refusal = { code: 'QRT-STORE-CORRUPT', message: expect.stringContaining(field) };
+    await expect(new OpStateStore(store).read()).rejects.toMatchObject(refusal);
+  });
+
+  it('keep a field that a newer release has added', async () => {
+    const store = new MemoryStore();
+    await store.put('cluster/facts', encodeJson({ ...NO_OP_STATE, someday: 'unknown' }));
+    await new OpStateStore(store).update((known) => ({ ...known, peakVoters: 3 }));
+    expect(await new OpStateStore(store).read()).toEqual({ ...NO_OP_STATE, peakVoters: 3, someday: 'unknown' });
   });
 
   it('are written only when they differ from what was written last', async () => {

@@ -4,7 +4,6 @@ import {
   type NodeSighting,
   renderReport,
   rolloutReport,
-  rolloutReportSchema,
   summaryLine,
 } from '../../../src/rollout-report/index.js';
 import { BEGIN, upgrade } from './builders.js';
@@ -100,13 +99,6 @@ test('a voter that reports that it is down counts as lost at once, even for a mo
   );
   expect(report).toMatchObject({ lowest_tolerance: 0, unheard_ms: 0 });
   expect(renderReport(report)).toContain('lowest tolerance 0 (no quorum)');
-  expect(rolloutReportSchema.parse({ ...report, lowest_tolerance: -1 })).toEqual(report);
-});
-
-test('a report from before silence was recorded can still be read', () => {
-  const report = rolloutReport(upgrade());
-  const old = JSON.stringify(report, (key, value) => (key === 'told' || key === 'unheard_ms' ? undefined : value));
-  expect(rolloutReportSchema.parse(JSON.parse(old))).toEqual(report);
 });
 
 test('the moments in which one server has two of four votes are added up', () => {

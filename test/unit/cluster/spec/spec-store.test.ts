@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { deleteSpec, deployedBefore, readSpec, writeSpec } from '../../../../src/cluster/index.js';
+import { deleteSpec, readSpec, writeSpec } from '../../../../src/cluster/index.js';
 import { encodeJson } from '../../../../src/state/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { MemoryStore } from '../../../support/state/memory-store.js';
@@ -12,15 +12,6 @@ describe('the stored spec', () => {
     expect(await readSpec(store)).toEqual(spec(THREE));
     await deleteSpec(store);
     expect(await readSpec(store)).toBeUndefined();
-  });
-
-  it('tells whether a release without an attribute wrote it', async () => {
-    const store = new MemoryStore();
-    expect(await deployedBefore(store, 'standby_reads')).toBe(false);
-    await store.put('cluster/spec', encodeJson({ ...spec(THREE), standby_reads: undefined }));
-    expect(await deployedBefore(store, 'standby_reads')).toBe(true);
-    await writeSpec(store, spec(THREE));
-    expect(await deployedBefore(store, 'standby_reads')).toBe(false);
   });
 
   it('is refused if the document is something else', async () => {

@@ -2,12 +2,8 @@ import { decode, ExtensionCodec, encode } from '@msgpack/msgpack';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CtyType, CtyValue } from '../../../../src/provider/protocol/cty.js';
-import { UNKNOWN, Unknown } from '../../../../src/provider/protocol/cty.js';
-import {
-  decodeDynamicValue,
-  decodeStoredState,
-  encodeDynamicValue,
-} from '../../../../src/provider/protocol/dynamic-value.js';
+import { conform, UNKNOWN, Unknown } from '../../../../src/provider/protocol/cty.js';
+import { decodeDynamicValue, encodeDynamicValue } from '../../../../src/provider/protocol/dynamic-value.js';
 
 interface Typed {
   readonly type: CtyType;
@@ -132,13 +128,11 @@ describe('stored state', () => {
   ];
 
   it('has null for attributes that were added later, and drops removed ones', () => {
-    const json = Buffer.from(JSON.stringify({ id: 'a', removed: 1, parts: [{ size: 2, old: true }] }));
-    expect(decodeStoredState(json, type)).toEqual({ id: 'a', added: null, parts: [{ size: 2, new: null }] });
+    const stored = { id: 'a', removed: 1, parts: [{ size: 2, old: true }] };
+    expect(conform(stored, type, 'drop')).toEqual({ id: 'a', added: null, parts: [{ size: 2, new: null }] });
   });
 
   it('refuses state of another shape', () => {
-    expect(() => decodeStoredState(Buffer.from('{"id": ["a"]}'), type)).toThrow(
-      'state.id has the wrong type: expected string',
-    );
+    expect(() => conform({ id: ['a'] }, type, 'drop', 'state')).toThrow('state.id has the wrong type: expected string');
   });
 });

@@ -52,6 +52,14 @@ test('without findings there is an update only if the stack changed', async () =
   expect(state).toEqual({ ...MADE, ...OTHER });
 });
 
+test('a state from before `tags` can be planned, and has nothing to change', async () => {
+  const account = over();
+  const prior = await account.upgrade({ ...MADE, tags: undefined });
+  const { planned, diagnostics } = await account.plan(prior as Record<string, unknown>, { ...REQUEST, tags: null });
+  expect(diagnostics).toEqual([]);
+  expect(planned).toEqual(prior);
+});
+
 test('a review is not refused for permissions that only deploys need', async () => {
   const forbidden = { ...REFUSAL, code: 'QRT-PERMISSION' } as const;
   const planned = (plansOnly: boolean) =>
