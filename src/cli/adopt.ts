@@ -4,7 +4,7 @@ import { Command } from 'commander';
 import { OpStateStore } from '../cluster/index.js';
 import { EngineClient } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
-import { type CommandIO, counted, processIO } from '../lib/index.js';
+import { type CommandIO, counted, processIO, textOf } from '../lib/index.js';
 import { archivedShares } from '../operations/adopt/archived-keys.js';
 import { wayToRoot } from '../operations/adopt/compatibility.js';
 import { type Adopted, adoptJob } from '../operations/adopt/from-snapshot.js';
@@ -212,7 +212,7 @@ function addressOf(url: string, option: string): string {
 /** The CA of a foreign cluster, which our machines have to know as well. */
 function authorityOf(io: CommandIO, { caFile = io.env['VAULT_CACERT'] }: Options): string {
   try {
-    if (caFile) return readFileSync(resolve(io.cwd, caFile), 'utf8');
+    if (caFile) return textOf(readFileSync(resolve(io.cwd, caFile)), caFile);
   } catch (cause) {
     throw noAuthority(reasonOf(cause));
   }
@@ -237,7 +237,7 @@ function inspect(
     assertToken(token, 'Give a token that may read sys/mounts, sys/auth, sys/audit and policies.');
     const isPlain = from.startsWith('http://') && URL.canParse(from);
     const address = isPlain ? foreignAddress(new URL(from).origin, allowHttp, 'QRT-ADOPT') : addressOf(from, '--from');
-    const tls = caFile ? { ca: readFileSync(resolve(io.cwd, caFile), 'utf8') } : {};
+    const tls = caFile ? { ca: textOf(readFileSync(resolve(io.cwd, caFile)), caFile) } : {};
     const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
     try {
       const observed = await inspectExternal(engine);

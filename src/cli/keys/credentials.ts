@@ -1,8 +1,8 @@
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { Command } from 'commander';
 import { keepSealCredentials } from '../../custody/index.js';
 import { assertOwnStore, environmentOf } from '../../environment/index.js';
-import type { CommandIO } from '../../lib/index.js';
+import { type CommandIO, textOf } from '../../lib/index.js';
 import { QuorateError, sealSecretId } from '../../schema/index.js';
 import { runOrFail, withExitCodes } from '../exit.js';
 import type { ShareInput } from '../unseal/read-share.js';
@@ -26,7 +26,7 @@ export function credentialsCommand(io: CommandIO, { stdin }: ShareInput): Comman
         if (!sealSecretId.safeParse(id).success) throw unusable(`"${id}" is not a valid id`);
         if (stdin.isTTY === true) throw unusable('standard input is a terminal, which would display the credentials');
         // Editors end a file with a line end, which is not a part of a secret.
-        const credentials = (await text(stdin)).trimEnd();
+        const credentials = textOf(await buffer(stdin), 'standard input').trimEnd();
         if (credentials === '') throw unusable('standard input is empty');
         if (credentials.length > LONGEST) throw unusable(`standard input has more than ${LONGEST} characters`);
         await assertOwnStore(environment);

@@ -8,7 +8,7 @@ import { call } from '../../support/cli/called.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
 const [SECRET, OTHER] = ['xyz~secret.of+azure', 'abc~secret.of+azure'];
-const store = (dir: string, given: string, args: readonly string[] = [], isTTY = false) => {
+const store = (dir: string, given: string | Buffer, args: readonly string[] = [], isTTY = false) => {
   const input = { stdin: Object.assign(Readable.from(given === '' ? [] : [given]), { isTTY }), ask: () => undefined };
   return call((io) => keysCommand(io, input), dir, ['credentials', 'prod', ...args]);
 };
@@ -20,6 +20,7 @@ test('credentials are stored before the first deploy, without the line end of th
   const { working } = openEnvironment(dir, 'prod');
   expect(await sealCredentials(working, '1')).toBe(SECRET);
   expect((await store(dir, SECRET)).stderr).toContain('stored before');
+  expect((await store(dir, Buffer.from(`\uFEFF${SECRET}\r\n`, 'utf16le'))).stderr).toContain('stored before');
   const other = await store(dir, OTHER);
   expect(other).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('QRT-SEAL-CREDENTIALS') });
   expect((await store(dir, OTHER, ['--id', '2'])).exitCode).toBe(0);
@@ -30,6 +31,7 @@ test.each([
   ['', [], false, 'standard input is empty'],
   [SECRET, ['--id', '../1'], false, '"../1" is not a valid id'],
   [SECRET, [], true, 'a terminal, which would display the credentials'],
+  [Buffer.from(`${SECRET}ä`, 'latin1'), [], false, 'QRT-ENCODING'],
   ['x'.repeat(40_000), [], false, 'more than'],
 ])('nothing is stored of %j', async (given, args, isTTY, why) => {
   const dir = await temporaryDir();
