@@ -31,7 +31,7 @@ export {
 export { type KeysState, keysState } from './keys/state.js';
 export { type ClientIdentity, Logins } from './logins.js';
 export * from './model/index.js';
-export { allMounts } from './mounts.js';
+export { allMounts, engineCommand } from './mounts.js';
 export {
   namespaceRisk,
   namespaceWarning,
@@ -39,7 +39,7 @@ export {
   sealableNamespaces,
   sealedNamespaces,
 } from './namespaces.js';
-export { CUT_OFF_CODE } from './node-faults.js';
+export { CUT_OFF_CODE, faultProblem } from './node-faults.js';
 export { readPublishedUrls } from './node-urls/check.js';
 export { destroyedUrlProblems, endpointUrl, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
 export type { PublishedUrls } from './node-urls/read.js';
@@ -79,6 +79,7 @@ export {
   awaitsTakeover,
   beginOperation,
   custodyRefusal,
+  decide,
   joiningProblem,
   leaderProblem,
   list,
@@ -96,11 +97,13 @@ export {
   type RollbackRequest,
   stackRefusal,
   takeoverProblem,
+  unanswered,
   unknownLeader,
 } from './plan/index.js';
 export { noteBeforeStep } from './plan/memory-step.js';
 export { hasUsableData, isProvenDead, unseenVoters, vaultBesideOpenBao } from './plan/node-state.js';
 export { canLoseVote, isRemovalConfirmed } from './plan/quorum.js';
+export { sharesNeeded, unsealAdvice } from './plan/stages/unseal.js';
 export { awaitReplaced, RESTORED_MS } from './restore/await-replaced.js';
 export { verifyEveryVoter } from './restore/await-serving.js';
 export { type ChosenSnapshot, chooseSnapshot, type Loss, lossOf, recordedWith } from './restore/choose-snapshot.js';
@@ -141,27 +144,8 @@ export {
   readSpec,
   writeSpec,
 } from './spec/spec-store.js';
-export { failingBackground, uncheckedBackground } from './status/background.js';
-export { quorumLost } from './status/cause.js';
-export { expiringAuthorities } from './status/certificates.js';
-export {
-  agentFindings,
-  bad,
-  badProblems,
-  type Check,
-  checkOf,
-  type Finding,
-  GOOD,
-  observedWith,
-  overdueProblems,
-  UNCHECKED,
-  unknown,
-} from './status/checks.js';
-export { electionFindings, lostAuditFindings, pastIncidents, restartFindings } from './status/incidents.js';
 export { lostSlots } from './status/lost-slots.js';
-export { connectedNodes, ownRedirect, PATH_SYMPTOMS, pathsTo, peerFinding } from './status/paths.js';
-export type { SealServerView } from './status/problems.js';
-export { statusOf } from './status/report.js';
+export { type ClusterSummary, quorumLost, statusOf, takesPart, votersOf } from './status/report.js';
 export { virtualIpOf } from './status/virtual-ip.js';
 export { configure, configureAll, shareNamesCertificate } from './steps/configure.js';
 export {

@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { findProjectDir, sharedStateOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { unnamedServers } from '../../operations/status/endpoint.js';
+import { unnamedServers } from '../../operations/health/checks/endpoint.js';
 import { readStack } from '../../operations/store/stack.js';
 import { PORTS, REHEARSAL_SUFFIX } from '../../schema/index.js';
 import { DiskStore } from '../../state/index.js';

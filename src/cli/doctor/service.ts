@@ -1,6 +1,6 @@
 import { readSpec } from '../../cluster/index.js';
 import { openEnvironment } from '../../environment/index.js';
-import { isOverdue, type LastCheck, readLastCheck } from '../../operations/status/last-check.js';
+import { isOverdue, type LastCheck, readLastCheck } from '../../operations/health/last-check.js';
 import { isRemote } from '../../platforms/index.js';
 import { accountName, deployCommand, reasonOf } from '../../schema/index.js';
 import { outsideHostsIn, serversIn } from '../host-logins.js';

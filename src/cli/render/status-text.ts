@@ -1,6 +1,6 @@
-import { UNCHECKED } from '../../cluster/index.js';
 import { counted, wrap } from '../../lib/index.js';
-import { isOverdue } from '../../operations/status/last-check.js';
+import { UNCHECKED } from '../../operations/health/explain.js';
+import { isOverdue } from '../../operations/health/last-check.js';
 import type { Status } from '../../operations/status/status.js';
 import {
   commandForGap,
@@ -8,7 +8,6 @@ import {
   type NodeState,
   type Paint,
   PORTS,
-  type Problem,
   plain,
   type Refusal,
   type StatusReport,
@@ -148,16 +147,16 @@ function recoveryRisks({ environment, recovery }: Status, paint: Paint, columns?
   ];
 }
 
-/** The first problem matters most, so that it and its fix are the last two lines. That fix is not repeated. */
-function problems(report: StatusReport, paint: Paint): string[] {
-  const [first, ...rest] = report.problems;
-  if (first === undefined) return [];
-  const line = ({ code, message }: Problem) => `${paint(code === WAITING ? 'yellow' : 'red', code)} ${message}`;
-  const others = rest.flatMap((problem) => {
-    if (problem.fix !== first.fix) return [line(problem), `  ${problem.fix}`];
-    return isWaiting(report) ? [] : [line(problem)];
-  });
-  return [...(others.length > 0 ? ['', ...others] : []), '', line(first), `  ${first.fix}`];
+/** Each cause with its fix. Its symptoms follow without one, and those of a standby are left out. */
+function problems(report: Status, paint: Paint): string[] {
+  const causes = report.problems.filter(({ explained_by }) => explained_by === undefined);
+  const symptoms = report.problems.filter(({ explained_by }) => explained_by !== undefined && explained_by !== WAITING);
+  const lines = causes.flatMap(({ code, message, fix }) => [
+    `${paint(code === WAITING ? 'yellow' : 'red', code)} ${message}`,
+    `  ${fix}`,
+  ]);
+  if (symptoms.length > 0) lines.push('', 'As a result:', ...symptoms.map(({ code, message }) => `${code} ${message}`));
+  return lines.length > 0 ? ['', ...lines] : [];
 }
 
 const WAITING = 'QRT-STANDBY';

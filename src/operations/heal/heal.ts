@@ -1,6 +1,6 @@
 // One pass of `quorate heal`. `decideHealing` in losses.ts decides; this file observes, and acts on the decision.
 
-import { type ClusterSpec, list, type Observation, statusOf } from '../../cluster/index.js';
+import { type ClusterSpec, list, type Observation, statusOf, takesPart } from '../../cluster/index.js';
 import { type Environment, notDeployed, observeCluster } from '../../environment/index.js';
 import { type CommandIO, interruptible } from '../../lib/index.js';
 import { deployCommand, hasCode, QuorateError, reasonOf } from '../../schema/index.js';
@@ -20,7 +20,7 @@ import {
 } from './losses.js';
 import { hasLostKey, rememberSealed, unsealFromStore, unsealObstacle } from './power-loss.js';
 import { addressesOf, lastStack, type Replaced, replaceMachines } from './replace.js';
-import { isServing, verifyRepair } from './verify.js';
+import { verifyRepair } from './verify.js';
 
 type IO = Pick<CommandIO, 'cwd' | 'note'>;
 type Observed = { readonly spec: ClusterSpec; readonly observation: Observation };
@@ -168,5 +168,5 @@ function onlySilent({ spec, observation }: Observed): readonly string[] {
   const others = statusOf(spec, observation, null).nodes.filter(
     ({ id }) => members.includes(id) && !silent.includes(id),
   );
-  return others.every(isServing) ? silent : [];
+  return others.every(takesPart) ? silent : [];
 }

@@ -1,4 +1,5 @@
 // A successful apply is no evidence of health: only an observation after it is.
+import { takesPart } from '../../cluster/index.js';
 import { type Environment, notDeployed } from '../../environment/index.js';
 import { type CommandIO, waitUntil } from '../../lib/index.js';
 import type { StatusReport } from '../../schema/index.js';
@@ -11,11 +12,6 @@ interface Repair {
   readonly slots?: readonly string[];
   /** How long the load balancer and the nodes' own checks may take to follow, in milliseconds. @default 20000 */
   readonly deadlineMs?: number;
-}
-
-/** Whether a node takes part in the cluster. */
-export function isServing({ state, voter, follower }: StatusReport['nodes'][number]): boolean {
-  return (state === 'active' || state === 'standby') && (voter || follower === true);
 }
 
 /**
@@ -40,5 +36,5 @@ export async function verifyRepair(
   note(
     `${environment.name}: ${healthy ? `healthy again: ${done}` : `not healthy after the repair (${done}): ${left}`}`,
   );
-  return leader !== null && slots.every((slot) => nodes.some((node) => node.slot === slot && isServing(node)));
+  return leader !== null && slots.every((slot) => nodes.some((node) => node.slot === slot && takesPart(node)));
 }

@@ -1,21 +1,28 @@
 // What a check is, and what it can observe.
-import type { ClusterSpec, Observation, PublishedUrls, SealableNamespace } from '../../cluster/index.js';
+import type {
+  ClusterSpec,
+  ClusterSummary,
+  Observation,
+  PublishedUrls,
+  SealableNamespace,
+} from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import type { ServerFindings } from '../../platforms/index.js';
-import type { StatusReport } from '../../schema/index.js';
 import type { Recovery } from '../backup/recovery.js';
-import type { Firewalls } from '../status/servers.js';
 import type { Finding } from './finding.js';
+import type { Firewalls } from './firewalls.js';
 import type { ProjectObservation } from './project.js';
 
 /** What the agents report, and the servers' firewalls. It is cheap enough for every round of the service. */
 export interface ClusterObservation {
   readonly spec: ClusterSpec;
   readonly observation: Observation;
-  readonly report: Omit<StatusReport, 'healthy' | 'problems'>;
+  readonly report: ClusterSummary;
   readonly firewalls: Firewalls;
   /** What the leader was asked for and did not report, such as `settings`. */
   readonly unread: readonly string[];
+  /** Whether its machines are on other hosts than this one. */
+  readonly isRemote: boolean;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
@@ -24,8 +31,12 @@ export interface ClusterObservation {
 export interface DetailedObservation extends ClusterObservation {
   readonly environment: Environment;
   readonly urls: PublishedUrls;
+  /** Whether every mount and namespace was asked for its URLs. */
+  readonly hasAllUrls: boolean;
   readonly namespaces: readonly SealableNamespace[];
   readonly servers: readonly ServerFindings[];
+  /** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */
+  readonly hasOlderPolicies: boolean;
 }
 
 /** The records of a deployed environment. They need no running cluster. */

@@ -4,8 +4,8 @@ import { CLUSTER, isError, isProblem, type Problem, SEVERITIES } from './finding
 
 export const UNCHECKED = 'QRT-UNCHECKED';
 
-/** A problem as every view gets it, and as `quorate status --json` prints it. */
-export interface ReportedProblem extends Omit<Problem, 'explains' | 'explainedBy'> {
+/** A problem as every view gets it. */
+export interface ReportedProblem extends Omit<Problem, 'explains' | 'explainedBy' | 'disproves'> {
   readonly check: string;
   readonly code: string;
   /** The code of the problem that explains it. It then has that problem's fix. */
@@ -24,8 +24,9 @@ export function problemsOf(results: readonly CheckResult[]): ReportedProblem[] {
   }
   // Whatever else is wrong explains why a check has no result.
   if (!found.some(isError)) found.push(...results.flatMap(overdue));
-  const ranked = found.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const reported = ranked.map((problem) => withCause(problem, ranked));
+  const ranked = found.filter((problem) => !isDisproved(problem, found)).toSorted((a, b) => rankOf(a) - rankOf(b));
+  const causes = directCauses(ranked);
+  const reported = ranked.map((problem) => withCause(problem, rootCause(problem, causes)));
   return [...reported.filter((one) => !one.explained_by), ...reported.filter((one) => one.explained_by)];
 }
 
@@ -36,22 +37,34 @@ function overdue({ name, findings }: CheckResult): Found[] {
   });
 }
 
+function isDisproved(problem: Found, all: readonly Found[]): boolean {
+  const others = all.filter((other) => other !== problem);
+  return others.some(({ disproves }) => (disproves === 'all' ? isError(problem) : disproves?.includes(problem.code)));
+}
+
 function rankOf({ explains, severity }: Found): number {
   if (explains === 'all') return -2;
   return explains ? -1 : SEVERITIES.indexOf(severity);
 }
 
-function withCause(problem: Found, all: readonly Found[]): ReportedProblem {
-  const { explains: _, explainedBy: __, ...reported } = problem;
-  const cause = rootCause(problem, all);
+function withCause(problem: Found, cause: Found): ReportedProblem {
+  const { explains, explainedBy, disproves, ...reported } = problem;
   return cause === problem ? reported : { ...reported, fix: cause.fix, explained_by: cause.code };
 }
 
-/** Each step takes a problem out, so that two that name each other end the search. */
-function rootCause(problem: Found, all: readonly Found[]): Found {
-  const others = all.filter((other) => other !== problem);
-  const cause = others.find((other) => isCauseOf(other, problem));
-  return cause ? rootCause(cause, others) : problem;
+/** By symptom. Of problems that name each other, one is left without a cause. */
+function directCauses(ranked: readonly Found[]): Map<Found, Found> {
+  const causes = new Map<Found, Found>();
+  for (const symptom of ranked.toReversed()) {
+    const cause = ranked.find((other) => isCauseOf(other, symptom) && rootCause(other, causes) !== symptom);
+    if (cause) causes.set(symptom, cause);
+  }
+  return causes;
+}
+
+function rootCause(problem: Found, causes: ReadonlyMap<Found, Found>): Found {
+  const cause = causes.get(problem);
+  return cause ? rootCause(cause, causes) : problem;
 }
 
 function isCauseOf(cause: Found, symptom: Found): boolean {

@@ -1,11 +1,13 @@
 // What a check reports. Views decide by these fields, and never by the wording.
+import * as z from 'zod';
 
-/** What a problem is about. */
-export interface Subject {
-  readonly kind: 'cluster' | 'node' | 'server' | 'backup' | 'holder' | 'workstation';
-  /** Ids of nodes, addresses of servers, or names of holders. Empty if the kind says it all. */
-  readonly ids: readonly string[];
-}
+/** What a problem is about. The service stores it. */
+export const subject = z.object({
+  kind: z.enum(['cluster', 'node', 'server', 'backup', 'holder', 'workstation']),
+  /** Ids of nodes, addresses of servers, or names of holders. Empty for no particular one. */
+  ids: z.array(z.string()),
+});
+export type Subject = z.infer<typeof subject>;
 
 export const CLUSTER: Subject = { kind: 'cluster', ids: [] };
 export const BACKUP: Subject = { kind: 'backup', ids: [] };
@@ -45,6 +47,12 @@ export interface Problem extends Labeled {
   readonly explains?: readonly string[] | 'all';
   /** The codes of problems whose symptom it is. With `any`, it is left out if an earlier check has found an error. */
   readonly explainedBy?: readonly string[] | 'any';
+  /** The codes of errors that are misreadings while it lasts. They are left out. */
+  readonly disproves?: readonly string[] | 'all';
+  /** Whether its fix discards data. Only `status` prints such a fix, because it also checks the store. */
+  readonly isDestructive?: boolean;
+  /** Whether every operation causes it, so that the service does not post it during one. */
+  readonly isNormalInOperations?: boolean;
 }
 
 interface Ok extends Labeled {

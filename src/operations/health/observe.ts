@@ -1,44 +1,90 @@
 // Makes the observations of a deployed environment. Changes nothing.
-import { type ClusterSpec, hasOlderPolicies, statusOf } from '../../cluster/index.js';
-import { type Environment, examineServers, observeWithSettings } from '../../environment/index.js';
+import {
+  type ClusterSpec,
+  type ClusterSummary,
+  hasOlderPolicies,
+  readPublishedUrls,
+  statusOf,
+} from '../../cluster/index.js';
+import {
+  type Environment,
+  examineServers,
+  observeCluster,
+  observeWithSettings,
+  withCluster,
+} from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
+import { isRemote } from '../../platforms/index.js';
 import { reasonOf } from '../../schema/index.js';
 import { readRecovery } from '../backup/recovery.js';
-import { readFirewalls } from '../status/servers.js';
 import type { ClusterObservation, DetailedObservation, StoreObservation } from './check.js';
+import { readFirewalls } from './firewalls.js';
+
+export interface DetailOptions {
+  /** With `all`, the URLs of every mount and namespace are read. @default 'quick' */
+  readonly urls?: 'quick' | 'all';
+  readonly progress?: ((line: string) => void) | undefined;
+}
+
+/** Undefined before the first deploy. */
+export async function observeQuickly(environment: Environment): Promise<ClusterObservation | undefined> {
+  const observed = await withPlatform(environment, observeCluster(environment));
+  return observed && { ...observed, unread: [] };
+}
 
 /** It serves as both `cluster` and `details`. Undefined before the first deploy. */
 export async function observeDetails(
   environment: Environment,
-  progress?: (line: string) => void,
+  { urls = 'quick', progress }: DetailOptions = {},
 ): Promise<DetailedObservation | undefined> {
-  const [observed, balancer, firewalls, servers] = await Promise.all([
-    askLeader(environment, progress),
-    environment.platformClient().then((client) => client.balancer()),
-    readFirewalls(environment),
+  const [observed, servers] = await Promise.all([
+    withPlatform(environment, askLeader(environment, progress)),
     examineServers(environment),
   ]);
   if (!observed) return undefined;
-  const report = statusOf(observed.spec, observed.observation, balancer);
-  return { ...observed, environment, report, firewalls, servers, now: Date.now() };
-}
-
-/** Asks a second time if the leader leaves a question open: it may just have been replaced. */
-async function askLeader(environment: Environment, progress?: (line: string) => void) {
-  // Drift is a problem. Settings that only a newer Quorate wants are not.
-  const scope = (await hasOlderPolicies(environment.store)) ? 'stack' : 'all';
-  const observe = () => observeWithSettings(environment, scope, progress);
-  const observed = await observe();
-  return observed?.unread.length ? await observe() : observed;
+  const details = { ...observed, environment, servers, hasAllUrls: urls === 'all' };
+  if (!details.hasAllUrls) return details;
+  const { spec, observation } = observed;
+  try {
+    const all = await withCluster(environment, spec, ({ logins }) => readPublishedUrls(logins, observation, 'all'));
+    return { ...details, urls: all };
+  } catch (error) {
+    return { ...details, urls: { ...observed.urls, unread: [`all mounts (${reasonOf(error)})`] } };
+  }
 }
 
 /** @param report without it, the state of `copyTo` is unknown */
 export async function observeStore(
   environment: Environment,
   spec: ClusterSpec,
-  report?: ClusterObservation['report'],
+  report?: ClusterSummary,
   env?: CommandIO['env'],
 ): Promise<StoreObservation> {
   const recovery = await readRecovery(environment, spec, report, env).catch((error) => new Error(reasonOf(error)));
   return { environment, spec, recovery };
+}
+
+/** Adds what the platform knows, which is read while the nodes are asked. */
+async function withPlatform<T extends Pick<ClusterObservation, 'spec' | 'observation'>>(
+  environment: Environment,
+  observing: Promise<T | undefined>,
+) {
+  const [observed, balancer, firewalls] = await Promise.all([
+    observing,
+    environment.platformClient().then((client) => client.balancer()),
+    readFirewalls(environment),
+  ]);
+  if (!observed) return undefined;
+  const report = statusOf(observed.spec, observed.observation, balancer);
+  return { ...observed, report, firewalls, isRemote: await isRemote(environment), now: Date.now() };
+}
+
+/** Asks a second time if the leader leaves a question open: it may just have been replaced. */
+async function askLeader(environment: Environment, progress: DetailOptions['progress']) {
+  const isOlder = await hasOlderPolicies(environment.store);
+  // Drift is a problem. Settings that only a newer Quorate wants are not.
+  const observe = () => observeWithSettings(environment, isOlder ? 'stack' : 'all', progress);
+  const first = await observe();
+  const observed = first?.unread.length ? await observe() : first;
+  return observed && { ...observed, hasOlderPolicies: isOlder };
 }

@@ -1,7 +1,18 @@
+import { assertOwnStore, type Environment } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { AnyCheck, Check, CheckResult, Observations } from './check.js';
 import { type Finding, unknown } from './finding.js';
 import { CHECKS } from './list.js';
+import { type DetailOptions, observeDetails, observeStore } from './observe.js';
+
+/** Observes a deployed environment in full, and runs its checks. Undefined before the first deploy. */
+export async function checkEnvironment(environment: Environment, options?: DetailOptions) {
+  await assertOwnStore(environment);
+  const details = await observeDetails(environment, options);
+  if (!details) return undefined;
+  const store = await observeStore(environment, details.spec, details.report);
+  return { details, store, results: await runChecks({ cluster: details, details, store }) };
+}
 
 /** Runs, in parallel, every check whose observation was made. The results are in the order of the list. */
 export async function runChecks(

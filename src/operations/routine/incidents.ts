@@ -1,6 +1,7 @@
-// One cause, one announcement: decides which findings an outage or another problem explains.
-import { CHECK_FAILED, explained } from './checks.js';
-import { type Check, findingsOf, keyOf, type OpenProblem } from './events.js';
+// One cause, one announcement: decides which problems an outage or another problem explains.
+
+import { keyOf, type OpenProblem, type Topic } from './events.js';
+import { CHECK_FAILED, explained } from './topics.js';
 
 /** Durations in milliseconds. */
 export interface IncidentTiming {
@@ -17,24 +18,24 @@ export class Incidents {
 
   constructor(private readonly timing: IncidentTiming) {}
 
-  /** The checks of one round, without what would announce the same cause twice. */
+  /** The topics of one round, without what would announce the same cause twice. */
   combine(
-    [outage, ...ofCluster]: readonly [Check, ...Check[]],
-    ofWork: readonly Check[],
+    [outage, ...ofCluster]: readonly [Topic, ...Topic[]],
+    ofWork: readonly Topic[],
     open: readonly OpenProblem[],
     now: number,
-  ): Check[] {
+  ): Topic[] {
     const troubles = ofCluster.filter(({ name, verdict }) => name !== 'advice' && verdict !== 'good');
     if (outage.verdict !== 'good' || troubles.length > 0) this.#troubleAt = now;
     const lasting = this.#lasting(outage, troubles, open, now);
-    if (lasting) return [lasting, ...[...ofCluster, ...ofWork].map((check) => explained(check))];
-    const isOfTrouble = ({ at }: Check) => at <= this.#troubleAt + this.timing.intervalMs;
-    const rest = ofWork.map((check) => explained(check, ({ code }) => code === CHECK_FAILED && isOfTrouble(check)));
+    if (lasting) return [lasting, ...[...ofCluster, ...ofWork].map((topic) => explained(topic))];
+    const isOfTrouble = ({ at }: Topic) => at <= this.#troubleAt + this.timing.intervalMs;
+    const rest = ofWork.map((topic) => explained(topic, ({ code }) => code === CHECK_FAILED && isOfTrouble(topic)));
     return [outage, ...ofCluster, ...rest];
   }
 
   /** The outage, while it lasts. It does not end before the other nodes are back, or have had time for that. */
-  #lasting(outage: Check, troubles: readonly Check[], open: readonly OpenProblem[], now: number): Check | undefined {
+  #lasting(outage: Topic, troubles: readonly Topic[], open: readonly OpenProblem[], now: number): Topic | undefined {
     const announced = open.filter((one) => one.announced);
     const known = announced.find(({ check }) => check === outage.name);
     if (outage.verdict !== 'good' || known === undefined) {
@@ -43,9 +44,9 @@ export class Incidents {
     }
     this.#servesSince ??= now;
     const keys = announced.map(keyOf);
-    const hasNews = (check: Check) =>
-      findingsOf(check).some(({ code }) => !keys.includes(keyOf({ check: check.name, code })));
+    const hasNews = (topic: Topic) =>
+      topic.problems.some(({ code }) => !keys.includes(keyOf({ check: topic.name, code })));
     if (!troubles.some(hasNews) || now - this.#servesSince >= this.timing.recoveryMs) return undefined;
-    return { ...outage, verdict: 'bad', findings: [{ ...known, graceMs: null }] };
+    return { ...outage, verdict: 'bad', problems: [{ ...known, graceMs: null }] };
   }
 }

@@ -3,7 +3,7 @@ import { readSpec } from '../../cluster/index.js';
 import { shared } from '../../lib/index.js';
 import { problem, reasonOf } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument, who } from '../../state/index.js';
-import { type LastCheck, RECORD_EVERY_MS, writeLastCheck } from '../status/last-check.js';
+import { type LastCheck, RECORD_EVERY_MS, writeLastCheck } from '../health/last-check.js';
 import { keyOf, type OpenProblem, openProblem, type ProblemEvent, problemEvent } from './events.js';
 
 const KEY = 'cluster/routine';
@@ -13,17 +13,10 @@ const failure = problem.extend({ count: z.number(), at: z.number() });
 
 const routineState = z.object({
   schema: z.literal(1),
-  open: z.array(openProblem.partial({ check: true })),
+  open: z.array(openProblem),
   unsent: z.array(problemEvent),
   failed: z.array(failure),
 });
-
-/** Earlier releases did not record the check of a problem. The first pattern that matches its code gives it. */
-const CHECK_BY_CODE = [
-  [/^QRT-(RENEWAL|DRILL|REBOOT)-FAILED$/, 'duties'],
-  [/^QRT-(REBOOT-PENDING|PACKAGES-OLD|END-OF-SUPPORT|ENGINE-UNSAFE)$/, 'advice'],
-  [/^QRT-(PAUSED|CHECK-FAILED)$/, 'repairs'],
-] as const;
 
 /** The service's state. It is in the store for the next process, and in memory in case the store fails. */
 export class RoutineMemory {
@@ -46,10 +39,9 @@ export class RoutineMemory {
       const stored = await readDocument(this.store, KEY, routineState);
       this.#saved = JSON.stringify(stored ?? null);
       if (!stored) return;
-      const open = stored.open.map((one) => ({ ...one, check: one.check ?? checkFor(one.code) }));
       // What was announced while the store could not be read is newer.
       const [told, waiting] = [this.open.filter((one) => one.announced), this.open.filter((one) => !one.announced)];
-      this.open = lastOfEach([...waiting, ...open, ...told], keyOf);
+      this.open = lastOfEach([...waiting, ...stored.open, ...told], keyOf);
       this.unsent = [...stored.unsent, ...this.unsent];
       this.failed = lastOfEach([...stored.failed, ...this.failed], ({ code }) => code);
     });
@@ -84,10 +76,6 @@ export class RoutineMemory {
     const noted = () => work().catch((error) => this.note(`the service's state was not ${what}: ${reasonOf(error)}`));
     return shared(`${KEY} of ${this.store.location} is ${what}`, noted);
   }
-}
-
-function checkFor(code: string): string {
-  return CHECK_BY_CODE.find(([pattern]) => pattern.test(code))?.[1] ?? 'status';
 }
 
 function lastOfEach<T>(items: readonly T[], key: (item: T) => string): T[] {

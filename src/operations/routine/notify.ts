@@ -68,10 +68,11 @@ export function ping(url: string): Promise<string | null> {
 }
 
 /** In a code block, and without `<`, neither Slack nor Mattermost makes a mention out of an engine's message. */
-function chatText(environment: string, { event, code, message, fix }: ProblemEvent): string {
+function chatText(environment: string, { event, code, severity, message, fix }: ProblemEvent): string {
   if (event === 'resolved') return `${environment}: ${code} is resolved`;
   const text = `${message}\n${fix}`.replaceAll('`', "'").replaceAll('<', '‹').replaceAll('>', '›');
-  return `${environment} needs attention: ${code}\n\`\`\`\n${text}\n\`\`\``;
+  const headline = severity === 'warning' ? `Advice for ${environment}` : `${environment} needs attention`;
+  return `${headline}: ${code}\n\`\`\`\n${text}\n\`\`\``;
 }
 
 async function send(request: WebRequest): Promise<string | null> {

@@ -4,7 +4,7 @@ import type { Environment } from '../../environment/index.js';
 import { type CommandIO, promptly } from '../../lib/index.js';
 import type { Healing } from '../heal/heal.js';
 import type { RoutineRules } from './duties.js';
-import { type Check, INCIDENTS, track } from './events.js';
+import { INCIDENTS, type Topic, track } from './events.js';
 import { Incidents } from './incidents.js';
 import { RoutineMemory } from './memory.js';
 import { ping, post, type Webhook } from './notify.js';
@@ -34,7 +34,7 @@ interface Parts {
 
 /** One round of checks. `dueAt` is when a problem that it found has lasted long enough. */
 interface Round {
-  readonly outage: Check;
+  readonly outage: Topic;
   readonly dueAt: number;
 }
 
@@ -128,8 +128,8 @@ export class Routine {
     const [outage] = observed;
     if (signal.aborted) return { outage, dueAt: Number.POSITIVE_INFINITY };
     const now = Date.now();
-    const checks = incidents.combine(observed, worker.takeChecks(now), memory.open, now);
-    const { open, events, dueAt } = track(memory.open, checks, now);
+    const topics = incidents.combine(observed, worker.takeTopics(now), memory.open, now);
+    const { open, events, dueAt } = track(memory.open, topics, now);
     for (const { event, code, message, fix } of events)
       this.io.note(`${this.environment.name}: ${code}${event === 'problem' ? `: ${message}. ${fix}` : ' is resolved'}`);
     memory.open = open;
@@ -158,14 +158,14 @@ export class Routine {
   }
 
   /** A service that cannot see the cluster has not checked it. */
-  async #recordCheck({ verdict }: Check, intervalMs: number | null): Promise<void> {
+  async #recordCheck({ verdict }: Topic, intervalMs: number | null): Promise<void> {
     const { webhook, heartbeat } = this.recipients;
     const recipients = { webhook: webhook !== undefined, heartbeat: heartbeat !== undefined };
     if (verdict !== 'unknown') await within(SAVE_MS, this.#memory.recordCheck(intervalMs, recipients));
   }
 
   /** The heartbeat says that no news is good news. So it needs an observation, and that people know what is wrong. */
-  async #beat(outage: Check): Promise<void> {
+  async #beat(outage: Topic): Promise<void> {
     const { heartbeat, webhook } = this.recipients;
     const { note } = this.#watchLog;
     if (heartbeat === undefined) return;

@@ -1,26 +1,27 @@
 // The half of the service that only observes. It takes no lock, and no pause, operation or repair holds it up.
-import { badProblems, lostSlots, statusOf } from '../../cluster/index.js';
-import { type Environment, notDeployed, observeCluster } from '../../environment/index.js';
+import { lostSlots, votersOf } from '../../cluster/index.js';
+import { type Environment, notDeployed } from '../../environment/index.js';
 import { promptly } from '../../lib/index.js';
-import type { StatusReport } from '../../schema/index.js';
 import { currentHolder } from '../../state/index.js';
 import { operationOn } from '../heal/busy.js';
 import { readLosses } from '../heal/losses.js';
+import { problemsOf } from '../health/explain.js';
+import { isError } from '../health/finding.js';
+import { observeQuickly } from '../health/observe.js';
+import { checkEnvironment, runChecks } from '../health/run.js';
 import { readProgress } from '../reboot/progress.js';
-import { networkFindings } from '../status/network.js';
-import { readFirewalls } from '../status/servers.js';
-import { readStatus } from '../status/status.js';
-import {
-  adviceCheck,
-  type ClusterState,
-  failedCheck,
-  nodesCheck,
-  outageCheck,
-  statusCheck,
-  unobservedCheck,
-} from './checks.js';
 import type { RoutineRules } from './duties.js';
-import type { Check, OpenProblem } from './events.js';
+import type { OpenProblem, Topic } from './events.js';
+import {
+  adviceTopic,
+  type ClusterState,
+  failedTopic,
+  type Health,
+  nodesTopic,
+  outageTopic,
+  statusTopic,
+  unobservedTopic,
+} from './topics.js';
 
 /**
  * An outage is announced when it has outlasted an election. With a check every 30 s that takes at most
@@ -50,7 +51,7 @@ interface Service {
 
 export class Watcher {
   readonly #state = new SlowObservation<ClusterState>();
-  readonly #status = new SlowObservation<StatusReport>();
+  readonly #status = new SlowObservation<Health>();
   /** When the whole status was last seen healthy. */
   #healthyAt = Number.NEGATIVE_INFINITY;
 
@@ -60,53 +61,55 @@ export class Watcher {
     private readonly timing: WatchTiming,
   ) {}
 
-  /** Observes the cluster for at most {@link ANSWER_MS}. While it does not serve, `outage` is the only check. */
-  async check(service: Service, signal: AbortSignal): Promise<[outage: Check, ...others: Check[]]> {
+  /** Observes the cluster for at most {@link ANSWER_MS}. While it does not serve, `outage` is the only topic. */
+  async check(service: Service, signal: AbortSignal): Promise<[outage: Topic, ...others: Topic[]]> {
     const { graceMs, statusEveryMs } = this.timing;
     const timeout = AbortSignal.timeout(ANSWER_MS);
     const deadline = AbortSignal.any([signal, timeout]);
     const seen = await this.#state.poll(() => this.#observe(service.mayRepair), deadline);
     const outageMs = timeout.aborted ? OUTAGE_MS : Math.min(graceMs, OUTAGE_MS);
-    if (!('value' in seen) || !seen.value.report.healthy) this.#healthyAt = Number.NEGATIVE_INFINITY;
-    if (!('value' in seen)) return [unobservedCheck(this.environment.name, seen.at, seen.error, outageMs)];
-    const outage = outageCheck(seen.value, seen.at, outageMs);
+    if (!('value' in seen) || seen.value.problems.some(isError)) this.#healthyAt = Number.NEGATIVE_INFINITY;
+    if (!('value' in seen)) return [unobservedTopic(this.environment.name, seen.at, seen.error, outageMs)];
+    const outage = outageTopic(seen.value, seen.at, outageMs);
     if (outage.verdict !== 'good') return [outage];
-    const nodes = nodesCheck(seen.value, seen.at, graceMs);
+    const nodes = nodesTopic(seen.value, seen.at, graceMs);
     if (performance.now() - this.#healthyAt < statusEveryMs) return [outage, nodes];
     return [outage, nodes, ...(await this.#checkStatus(seen.value, service, deadline))];
   }
 
-  async #checkStatus({ isChanging }: ClusterState, service: Service, deadline: AbortSignal): Promise<Check[]> {
-    const { environment, rules } = this;
+  async #checkStatus({ isChanging }: ClusterState, service: Service, deadline: AbortSignal): Promise<Topic[]> {
     const { graceMs } = this.timing;
-    const read = async () => (await readStatus(environment)) ?? Promise.reject(notDeployed(environment));
-    const seen = await this.#status.poll(read, deadline);
-    const failed = (error: unknown) => [failedCheck('status', seen.at, error, Math.max(graceMs, 2 * OUTAGE_MS))];
+    const seen = await this.#status.poll(() => this.#observeFully(), deadline);
+    const failed = (error: unknown) => [failedTopic('status', seen.at, error, Math.max(graceMs, 2 * OUTAGE_MS))];
     if (!('value' in seen)) return failed(seen.error);
     // Only a leader reports on snapshots and background work.
-    if (seen.value.leader === null) return failed(new Error('the status was read while there was no leader'));
-    if (seen.value.healthy) this.#healthyAt = performance.now();
+    if (seen.value.report.leader === null) return failed(new Error('the status was read while there was no leader'));
+    if (!seen.value.problems.some(isError)) this.#healthyAt = performance.now();
     const open = service.open();
     return [
-      statusCheck(seen.value, { isChanging, open }, seen.at, graceMs),
-      adviceCheck(seen.value, { reboots: rules.reboot, open }, seen.at, graceMs),
+      statusTopic(seen.value, { isChanging, open }, seen.at, graceMs),
+      adviceTopic(seen.value, { reboots: this.rules.reboot, open }, seen.at, graceMs),
     ];
+  }
+
+  async #observeFully(): Promise<Health> {
+    const checked = await checkEnvironment(this.environment);
+    if (!checked) throw notDeployed(this.environment);
+    return { report: checked.details.report, problems: problemsOf(checked.results) };
   }
 
   async #observe(mayRepair: boolean): Promise<ClusterState> {
     const { environment } = this;
     // What cannot be read here explains no problem. The repairs report why.
-    const [observed, balancer, operation, rebooting, losses, firewalls] = await Promise.all([
-      observeCluster(environment),
-      environment.platformClient().then((client) => client.balancer()),
+    const [observed, operation, rebooting, losses] = await Promise.all([
+      observeQuickly(environment),
       operationOn(environment).catch(() => null),
       rebootingNodes(environment).catch(() => []),
       readLosses(environment.store).catch(() => undefined),
-      readFirewalls(environment),
     ]);
     if (!observed) throw notDeployed(environment);
-    const { spec, observation } = observed;
-    const { cluster, opState } = observation.observed;
+    const { spec, observation, report } = observed;
+    const { cluster } = observation.observed;
     const lost = [
       ...lostSlots(spec, observation).flatMap((slot) => spec.members[slot]?.machine_id ?? []),
       ...Object.keys(losses?.lost ?? {}),
@@ -114,13 +117,11 @@ export class Watcher {
     const isOverdue = (since?: string) =>
       since !== undefined && Date.now() - Date.parse(since) > this.rules.patienceMs + REPLACEMENT_MS;
     const replaced = mayRepair && losses ? lost.filter((id) => !isOverdue(losses.lost[id])) : [];
-    const report = statusOf(spec, observation, balancer);
-    const { peers, clients } = await networkFindings(observation, firewalls);
     return {
-      report: { ...report, healthy: report.healthy && badProblems([...peers, ...clients]).length === 0 },
-      shutOut: badProblems(clients),
+      report,
+      problems: problemsOf(await runChecks({ cluster: observed })),
       unanswered: cluster?.loginFailure?.kind === 'failed' ? `the leader ${cluster.active} fails a login` : null,
-      voters: (cluster?.membership?.servers ?? opState.lastServers).filter(({ voter }) => voter).map(({ id }) => id),
+      voters: votersOf(observation),
       isChanging: operation !== null,
       expectedAway: [...rebooting, ...replaced],
     };

@@ -5,10 +5,10 @@ import type { CommandIO } from '../../lib/index.js';
 import { hasCode, reasonOf } from '../../schema/index.js';
 import { withServiceLock } from '../heal/busy.js';
 import { type Healing, heal } from '../heal/heal.js';
-import { CHECK_FAILED, failedCheck, problemOf } from './checks.js';
 import { type Duty, type DutyContext, dutiesOf, type RoutineRules } from './duties.js';
-import { type Check, checkOf } from './events.js';
+import { type Topic, topicOf } from './events.js';
 import type { RoutineMemory } from './memory.js';
+import { CHECK_FAILED, failedTopic, ownProblem, problemOf } from './topics.js';
 
 const DAY_MS = 86_400_000;
 /** No repair, reboot or drill should take longer. */
@@ -21,7 +21,7 @@ export class Worker {
   /** Whether a machine that is lost now is going to be replaced without a person. */
   mayRepair = true;
   readonly #duties: readonly Duty[];
-  readonly #checks = new Map<string, Check>();
+  readonly #topics = new Map<string, Topic>();
   #passSince: number | undefined;
 
   /** @param graceMs how long repairs and duties may fail to observe, in milliseconds */
@@ -46,7 +46,7 @@ export class Worker {
       if (result !== 'suspended') await this.#doDuties(result === 'done', signal);
     } catch (error) {
       this.io.note(reasonOf(error));
-      this.#report(failedCheck('repairs', at, error, this.graceMs));
+      this.#report(failedTopic('repairs', at, error, this.graceMs));
       result = 'failed';
     }
     this.#passSince = undefined;
@@ -54,22 +54,22 @@ export class Worker {
     return result;
   }
 
-  /** The checks that were made since the last call, and the duties whose last attempts failed. */
-  takeChecks(now: number): Check[] {
+  /** The topics that were observed since the last call, and the duties whose last attempts failed. */
+  takeTopics(now: number): Topic[] {
     if (this.#passSince !== undefined && now - this.#passSince > LONGEST_PASS_MS) {
       const error = new Error('a repair or a duty has been running for over two hours');
-      this.#report(failedCheck('repairs', this.#passSince, error, 0));
+      this.#report(failedTopic('repairs', this.#passSince, error, 0));
     }
-    const checks = [...this.#checks.values()];
-    this.#checks.clear();
+    const topics = [...this.#topics.values()];
+    this.#topics.clear();
     const failures = this.memory.failed
       .filter(({ code, count }) => this.#duties.some((duty) => duty.code === code && count > duty.tolerated))
-      .map(({ code, message, fix }) => ({ code, message, fix, graceMs: 0 }));
-    return [...checks, checkOf('duties', now, failures)];
+      .map((failure) => ownProblem(failure, 0));
+    return [...topics, topicOf('duties', now, failures)];
   }
 
-  #report(check: Check): void {
-    this.#checks.set(check.name, check);
+  #report(topic: Topic): void {
+    this.#topics.set(topic.name, topic);
   }
 
   async #repair(at: number): Promise<Healing> {
@@ -83,11 +83,11 @@ export class Worker {
     const result = await heal({ ...io, note }, environment, rules);
     if (result === 'suspended') {
       const fix = `Nothing is repaired or renewed meanwhile. End the operation, or run \`quorate resume ${name}\`.`;
-      const findings = [{ code: 'QRT-PAUSED', message, fix, graceMs: DAY_MS }];
-      this.#report({ name: 'repairs', at, verdict: 'unknown', findings });
+      const problems = [ownProblem({ code: 'QRT-PAUSED', message, fix }, DAY_MS)];
+      this.#report({ name: 'repairs', at, verdict: 'unknown', problems });
     } else {
-      const failure = { code: CHECK_FAILED, message, fix: `Run \`quorate heal ${name}\`.`, graceMs };
-      this.#report(checkOf('repairs', at, result === 'done' || result === 'waiting' ? [] : [failure]));
+      const failure = ownProblem({ code: CHECK_FAILED, message, fix: `Run \`quorate heal ${name}\`.` }, graceMs);
+      this.#report(topicOf('repairs', at, result === 'done' || result === 'waiting' ? [] : [failure]));
     }
     return result;
   }
@@ -103,8 +103,8 @@ export class Worker {
       if (!signal.aborted) await this.#attempt(duty, context, isRepaired).catch((error: unknown) => errors.push(error));
     }
     for (const error of errors) io.note(reasonOf(error));
-    if (errors.length > 0) this.#report(failedCheck('schedule', at, errors[0], this.graceMs));
-    else if (isRepaired) this.#report(checkOf('schedule', at, []));
+    if (errors.length > 0) this.#report(failedTopic('schedule', at, errors[0], this.graceMs));
+    else if (isRepaired) this.#report(topicOf('schedule', at, []));
   }
 
   /** @throws why it is unknown whether the duty is due */

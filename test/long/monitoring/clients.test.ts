@@ -137,7 +137,7 @@ describe.runIf(HAS_POSTGRES && PROMETHEUS !== undefined).each(ENGINES)('while al
     expect(found).toEqual([expect.stringMatching(/^QRT-LOGIN-FAILED .*raft\/configuration.*policies no-raft/)]);
   });
 
-  test('a login enforcement is named, and does not change the exit code of an earlier release’s cluster', async () => {
+  test('a login enforcement is named, also on an earlier release’s cluster', async () => {
     const { data } = await admin.write('identity/mfa/method/totp', { issuer: 'company' });
     const rule = 'identity/mfa/login-enforcement/everybody';
     await admin.write(rule, { mfa_method_ids: [data?.['method_id']], auth_method_types: ['cert'] });
@@ -148,7 +148,7 @@ describe.runIf(HAS_POSTGRES && PROMETHEUS !== undefined).each(ENGINES)('while al
     const { store } = access.environment;
     const spec = JSON.parse(new TextDecoder().decode((await store.get('cluster/spec'))?.body));
     await store.put('cluster/spec', encodeJson({ ...spec, policy_revision: 2 }));
-    expect(await run('status')).toMatchObject({ exitCode: 0, text });
+    expect(await run('status')).toMatchObject({ exitCode: 1, text });
     await store.put('cluster/spec', encodeJson(spec));
     expect(await lab.tryDeploy()).toMatchObject({ exitCode: 1, text });
     const { token } = JSON.parse((await run('keys', 'root', '--json')).stdout);

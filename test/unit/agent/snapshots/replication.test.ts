@@ -2,8 +2,9 @@ import { truncateSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { replicate } from '../../../../src/agent/snapshots/keep-replicating.js';
-import { unreplicatedSnapshots } from '../../../../src/cluster/status/problems.js';
+import { snapshots } from '../../../../src/operations/health/checks/snapshots.js';
 import { copyAll } from '../../../../src/snapshots/index.js';
+import { foundBy } from '../../../support/health.js';
 import { archiveOf } from '../../../support/snapshots/archive.js';
 import { MemoryCopies } from '../../../support/snapshots/copies.js';
 import { fleet, idsOn, put } from '../../../support/snapshots/fleet.js';
@@ -75,18 +76,19 @@ test('on a full disk, only a snapshot that another member has makes space for th
 test('status reports a snapshot that stays on one node for ten minutes', async () => {
   const { a, b } = await three();
   const problems = () =>
-    unreplicatedSnapshots(
-      { nodes: [{ machine: a, status: { unreplicated_snapshots: a.node.unreplicated } }] } as never,
-      'prod',
-    );
+    foundBy(snapshots, {
+      observation: { nodes: [{ machine: a, status: { unreplicated_snapshots: a.node.unreplicated } }] },
+      spec: { environment: 'prod' },
+      report: {},
+    });
   await put(a.disk, 1);
   await a.round();
-  expect(problems()).toEqual([]);
+  expect(await problems()).toEqual([]);
   await a.round(Date.now() + 11 * 60_000);
-  expect(problems()).toMatchObject([{ code: 'QRT-SNAPSHOT-UNREPLICATED', fix: expect.stringContaining('8206') }]);
+  expect(await problems()).toMatchObject([{ code: 'QRT-SNAPSHOT-UNREPLICATED', fix: expect.stringContaining('8206') }]);
   await b.round();
   await a.round(Date.now() + 12 * 60_000);
-  expect(problems()).toEqual([]);
+  expect(await problems()).toEqual([]);
 });
 
 test('a replica from before a restore does not stop new snapshots with a lower index', async () => {

@@ -6,15 +6,16 @@ import { keysCommand } from '../../../../src/cli/keys.js';
 import { restoreCommand } from '../../../../src/cli/restore.js';
 import { encryptMessage, HolderKeys, keepSealCredentials, parseRecipients } from '../../../../src/custody/index.js';
 import { recordServiceUrl } from '../../../../src/operations/backup/records.js';
-import { readRecovery } from '../../../../src/operations/backup/recovery.js';
+import { recovery } from '../../../../src/operations/health/checks/recovery.js';
+import { observeStore } from '../../../../src/operations/health/observe.js';
 import { LARGEST_KIT_BYTES, unpackKit } from '../../../../src/operations/kits/format.js';
 import { assertLost } from '../../../../src/operations/kits/survivors.js';
 import { extractOf } from '../../../../src/operations/kits/verify.js';
 import { missingEdits, offboardingOf, writeOffboarding } from '../../../../src/operations/offboard/record.js';
-import { adviceCheck } from '../../../../src/operations/routine/checks.js';
 import { call } from '../../../support/cli/called.js';
 import { deployedProject } from '../../../support/cli/project.js';
 import { initialize } from '../../../support/cli/recoverable.js';
+import { foundBy } from '../../../support/health.js';
 import { KitHolders } from '../../../support/labs/kit-holders.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
@@ -74,8 +75,8 @@ test("all kits together have the service's URL and the server CA, but no key for
 test('after a rekey, a new CA or a new URL, the service names who needs a new kit', async () => {
   const { environment, spec, rekey, exported } = await team();
   const advice = async () => {
-    const status = { environment: 'test', nodes: [], recovery: await readRecovery(environment, spec) };
-    return adviceCheck(status as never, { reboots: false, open: [] }, 0, 0);
+    const problems = await foundBy(recovery, await observeStore(environment, spec));
+    return problems.filter(({ severity }) => severity === 'warning');
   };
   for (const change of [
     () => rekey('second'),
@@ -83,11 +84,11 @@ test('after a rekey, a new CA or a new URL, the service names who needs a new ki
     () => recordServiceUrl(environment, 'webhook-2'),
   ]) {
     await exported();
-    expect(await advice()).toMatchObject({ verdict: 'good' });
+    expect(await advice()).toEqual([]);
     await change();
-    expect(await advice()).toMatchObject({
-      findings: [{ code: 'QRT-KIT-OUTDATED', message: 'new recovery kit needed for alice and bob and carol' }],
-    });
+    expect(await advice()).toMatchObject([
+      { code: 'QRT-KIT-OUTDATED', message: 'new recovery kit needed for alice and bob and carol' },
+    ]);
   }
 });
 

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Check, checkOf, type OpenProblem, track } from '../../../../src/operations/routine/events.js';
+import { type OpenProblem, type Topic, topicOf, track } from '../../../../src/operations/routine/events.js';
+
+const ERROR = { severity: 'error' as const, subjects: [] };
 
 /**
  * The events of checks that are one millisecond apart. A check is the codes that it finds, in capitals if something
@@ -9,13 +11,14 @@ import { type Check, checkOf, type OpenProblem, track } from '../../../../src/op
 function eventsOf(checks: readonly string[], graceMs: number, name = 'status'): string[] {
   let open: OpenProblem[] = [];
   return checks.flatMap((codes, at) => {
-    const findings = [...codes].map((code) => ({
+    const problems = [...codes].map((code) => ({
       code: code.toLowerCase(),
+      ...ERROR,
       message: `at ${at}`,
       fix: '',
       graceMs: /[A-Z]/.test(code) ? null : graceMs,
     }));
-    const check: Check = codes === '?' ? { name, at, verdict: 'unknown', findings } : checkOf(name, at, findings);
+    const check: Topic = codes === '?' ? { name, at, verdict: 'unknown', problems } : topicOf(name, at, problems);
     const tracked = track(open, [check], at);
     open = tracked.open;
     return tracked.events.map(({ event, code }) => `${at} ${event} ${code}`);
@@ -43,9 +46,9 @@ test('an incident has one beginning and one end, whatever its symptoms', () => {
 });
 
 test('a check that was not made ends nothing, and a stored time in the future delays nothing', () => {
-  const known = { code: 'a', message: '', fix: '', check: 'status', since: '2100-01-01T00:00:00.000Z' };
-  expect(track([{ ...known, announced: true }], [checkOf('nodes', 0, [])], 0).events).toEqual([]);
-  const check = checkOf('status', 0, [{ ...known, graceMs: 5 }]);
+  const known = { ...ERROR, code: 'a', message: '', fix: '', check: 'status', since: '2100-01-01T00:00:00.000Z' };
+  expect(track([{ ...known, announced: true }], [topicOf('nodes', 0, [])], 0).events).toEqual([]);
+  const check = topicOf('status', 0, [{ ...known, graceMs: 5 }]);
   expect(track([{ ...known, announced: false }], [check], 0).dueAt).toBe(5);
 });
 

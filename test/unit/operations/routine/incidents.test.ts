@@ -1,18 +1,29 @@
 import { expect, test } from 'vitest';
-import {
-  type ClusterState,
-  failedCheck,
-  nodesCheck,
-  outageCheck,
-  statusCheck,
-} from '../../../../src/operations/routine/checks.js';
+import { CLUSTER, node } from '../../../../src/operations/health/finding.js';
 import { type OpenProblem, track } from '../../../../src/operations/routine/events.js';
 import { Incidents } from '../../../../src/operations/routine/incidents.js';
+import {
+  type ClusterState,
+  failedTopic,
+  nodesTopic,
+  outageTopic,
+  statusTopic,
+} from '../../../../src/operations/routine/topics.js';
 import type { StatusReport } from '../../../../src/schema/index.js';
 
 const VOTERS = ['a-1', 'b-1', 'c-1'];
 
-/** A cluster whose nodes serve, except those that are away. A problem is a code and its message. */
+const CRITICAL = ['NO-LEADER', 'LEADER-UNKNOWN', 'BALANCER-DOWN', 'HOST-FIREWALL'];
+
+/** @param words its code, and its node if it has one */
+function problemOf(words: string): ClusterState['problems'][number] {
+  const [code = '', id] = words.split(' ');
+  const severity = CRITICAL.includes(code) ? 'critical' : 'error';
+  const problem = { check: 'test', code: `QRT-${code}`, message: '', fix: 'Fix it.' };
+  return { ...problem, severity, subject: id ? node(id) : CLUSTER, isNormalInOperations: code === 'UNFINISHED' };
+}
+
+/** A cluster whose nodes serve, except those that are away. */
 function cluster(away: readonly string[], problems: readonly string[], more: Partial<ClusterState> = {}): ClusterState {
   const nodes = [...new Set([...VOTERS, ...away])].map((id) => ({
     id,
@@ -24,14 +35,21 @@ function cluster(away: readonly string[], problems: readonly string[], more: Par
     environment: 'prod',
     leader: VOTERS.filter((id) => away.includes(id)).length > 1 ? null : 'a-1',
     nodes,
-    problems: problems.map((message) => ({ code: `QRT-${message.split(' ')[0]}`, message, fix: 'Fix it.' })),
   } as StatusReport;
-  return { report, shutOut: [], unanswered: null, voters: VOTERS, isChanging: false, expectedAway: [], ...more };
+  return {
+    report,
+    problems: problems.map(problemOf),
+    unanswered: null,
+    voters: VOTERS,
+    isChanging: false,
+    expectedAway: [],
+    ...more,
+  };
 }
 
 const HEALTHY = cluster([], []);
-const DEAD = cluster(['c-1'], ['HOST-UNREACHABLE host-c', 'TOLERANCE', 'NEW-SYMPTOM of c-1']);
-const DARK = cluster(VOTERS, ['LEADER-UNKNOWN', 'HOST-UNREACHABLE host-a']);
+const DEAD = cluster(['c-1'], ['HOST-UNREACHABLE c-1', 'TOLERANCE c-1', 'NEW-SYMPTOM c-1']);
+const DARK = cluster(VOTERS, ['LEADER-UNKNOWN', 'HOST-UNREACHABLE a-1']);
 const KEYLESS = cluster(VOTERS, ['SEAL-KEY-NEEDED', 'NO-LEADER', 'SEALED a-1']);
 const RETURNING = cluster(['c-1'], ['SEALED c-1', 'SNAPSHOT-STALE']);
 const JOINING = cluster(['c-2'], ['NOT-JOINED c-2', 'UNFINISHED'], { isChanging: true });
@@ -42,11 +60,11 @@ function postsOf(rounds: readonly ClusterState[]): string[] {
   const incidents = new Incidents({ recoveryMs: 4, intervalMs: 1 });
   let open: OpenProblem[] = [];
   return rounds.flatMap((state, at) => {
-    const outage = outageCheck(state, at, 1);
-    const others = [nodesCheck(state, at, 1), statusCheck(state.report, { ...state, open }, at, 1)];
+    const outage = outageTopic(state, at, 1);
+    const others = [nodesTopic(state, at, 1), statusTopic(state, { ...state, open }, at, 1)];
     const isRefused =
       state.expectedAway.length === 0 && state.report.nodes.some((one) => one.voter && one.state !== 'standby');
-    const ofWork = isRefused ? [failedCheck('repairs', at, new Error('no answer'), 1)] : [];
+    const ofWork = isRefused ? [failedTopic('repairs', at, new Error('no answer'), 1)] : [];
     const checks = incidents.combine([outage, ...(outage.verdict === 'good' ? others : [])], ofWork, open, at);
     const tracked = track(open, checks, at);
     open = tracked.open;
@@ -55,8 +73,6 @@ function postsOf(rounds: readonly ClusterState[]): string[] {
 }
 
 const times = (count: number, state: ClusterState) => Array<ClusterState>(count).fill(state);
-const shutOut = (...ids: string[]) =>
-  cluster([], [], { shutOut: ids.map((message) => ({ code: 'QRT-HOST-FIREWALL', message, fix: '' })) });
 const changing = (state: ClusterState, ...expectedAway: string[]) => ({ ...state, isChanging: true, expectedAway });
 
 test.each([
@@ -96,9 +112,17 @@ test.each([
     ['1 problem CHECK-FAILED'],
   ],
   [
-    'firewalls are an outage once they shut clients out of every node',
-    [...times(2, shutOut('a-1', 'b-1')), ...times(2, shutOut(...VOTERS))],
-    ['3 problem HOST-FIREWALL'],
+    'a symptom stays quiet',
+    times(2, {
+      ...HEALTHY,
+      problems: [problemOf('LOCKED'), { ...problemOf('UNFINISHED'), explained_by: 'QRT-LOCKED' }],
+    }),
+    ['1 problem LOCKED'],
+  ],
+  [
+    'firewalls that shut out all clients are an outage',
+    times(2, changing(cluster([], ['HOST-FIREWALL a-1']))),
+    ['1 problem HOST-FIREWALL'],
   ],
   ['an endpoint that is down is an outage', times(2, cluster([], ['BALANCER-DOWN'])), ['1 problem BALANCER-DOWN']],
 ])('%s', (_, rounds, expected) => {

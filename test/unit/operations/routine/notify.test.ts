@@ -34,12 +34,31 @@ test('a chat message mentions nobody, and has no token', async () => {
   await post({ url, format: 'slack' }, 'prod', {
     event: 'problem',
     code: 'QRT-DOWN',
+    severity: 'error',
+    subjects: [],
     message,
     fix: 'Deploy.',
     since: '',
     time: '',
   });
   expect(posts).toEqual([{ text: "prod needs attention: QRT-DOWN\n```\n''' ‹!channel› (masked)\nDeploy.\n```" }]);
+});
+
+test('a newer release is posted as advice', async () => {
+  const { url, posts } = await startWebhook();
+  const words = { message: 'OpenBao 2.7.2 has known vulnerabilities', fix: 'Upgrade.', since: '', time: '' };
+  for (const format of ['json', 'slack'] as const)
+    await post({ url, format }, 'prod', {
+      event: 'problem',
+      code: 'QRT-ENGINE-UNSAFE',
+      severity: 'warning',
+      subjects: [],
+      ...words,
+    });
+  expect(posts).toMatchObject([
+    { severity: 'warning' },
+    { text: expect.stringMatching(/^Advice for prod: QRT-ENGINE-UNSAFE/) },
+  ]);
 });
 
 test('scheduled jobs report a problem once, also if the webhook fails at first', async () => {

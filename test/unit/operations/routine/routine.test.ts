@@ -68,6 +68,15 @@ test('the state of an earlier release is read, and its problems do not end witho
   ]);
 });
 
+test('an outage that the previous release has posted is not posted again', async () => {
+  const { environment, webhook, job } = await outage();
+  const known = { code: 'QRT-NO-LEADER', message: 'none', fix: 'Deploy.', since: '2026-01-01T00:00:00.000Z' };
+  const open = [{ ...known, check: 'outage', announced: true }];
+  await environment.store.put('cluster/routine', encodeJson({ schema: 1, open, unsent: [], failed: [] }));
+  expect((await job('--webhook-file', 'url')).exitCode).toBe(4);
+  expect(webhook.posts).toEqual([]);
+});
+
 test('a repair that hangs does not hold up the posts', async () => {
   const { dir, environment, webhook } = await outage();
   const stop = new AbortController();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { assertComplete, bucketAt } from '../../../../src/cli/init/set-up.js';
 import { Platform } from '../../../../src/constructs/index.js';
 import { hasLostKey, wasSealedWhileRunning } from '../../../../src/operations/heal/power-loss.js';
-import { isOverdue } from '../../../../src/operations/status/last-check.js';
+import { isOverdue } from '../../../../src/operations/health/last-check.js';
 import { accountName } from '../../../../src/schema/index.js';
 import { hostKey } from '../../../support/review/cluster-edits.js';
 

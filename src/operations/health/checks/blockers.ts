@@ -1,0 +1,46 @@
+// What makes the fixes of all other problems unsafe.
+import { assertCurrentStore, oldAgentsError, orphanedApply } from '../../../environment/index.js';
+import { hasCode } from '../../../schema/index.js';
+import type { Check } from '../check.js';
+import { CLUSTER, ok, WORKSTATION } from '../finding.js';
+
+/** With an outdated store every other problem is a misreading, and its fix could harm the cluster. */
+export const currentStore: Check<'details'> = {
+  name: 'store',
+  observes: 'details',
+  async run({ environment, observation }) {
+    try {
+      await assertCurrentStore(environment, observation);
+      return [ok()];
+    } catch (error) {
+      if (!hasCode(error, 'QRT-STORE-OUTDATED')) throw error;
+      const { code, message, fix } = error;
+      return [{ code, severity: 'error', subject: WORKSTATION, message, fix, disproves: 'all' }];
+    }
+  },
+};
+
+/** While the Terraform of a killed deploy still runs, another deploy is no fix for anything. */
+export const killedDeploy: Check<'details'> = {
+  name: 'deploy',
+  observes: 'details',
+  async run({ environment }) {
+    const orphan = await orphanedApply(environment.paths, environment.name);
+    if (!orphan) return [];
+    const { code, message, fix } = orphan;
+    return [{ code, severity: 'error', subject: CLUSTER, message, fix, explains: 'all' }];
+  },
+};
+
+/** Agents from before the previous release report too little to call their cluster healthy, and deploys refuse them. */
+export const oldAgents: Check<'details'> = {
+  name: 'agents',
+  observes: 'details',
+  async run({ environment, observation }) {
+    const isInDoubt = observation.nodes.some(({ status }) => !status?.observations);
+    const refusal = await oldAgentsError(environment, isInDoubt);
+    if (!refusal) return [ok()];
+    const { code, message, fix } = refusal;
+    return [{ code, severity: 'error', subject: CLUSTER, message, fix, explains: 'all' }];
+  },
+};

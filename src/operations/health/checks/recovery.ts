@@ -1,0 +1,46 @@
+import type { Risk } from '../../backup/risks.js';
+import type { Scenario } from '../../backup/scenarios.js';
+import { keyReminders } from '../../offboard/reminders.js';
+import type { Check } from '../check.js';
+import { BACKUP, type Finding, holder, ok, type Problem } from '../finding.js';
+
+const LABELS = { workstation: 'if computer lost', store: 'if store lost', servers: 'if servers lost' } as const;
+
+/** What the loss of this workstation, the store or all servers would mean, then each risk with its fix. */
+export const recovery: Check<'store'> = {
+  name: 'recovery',
+  observes: 'store',
+  run({ recovery: found }) {
+    if (found === null) return [];
+    if (found instanceof Error) {
+      const fix = "Run the command with an operator's access to the store.";
+      return [{ severity: 'notice', subject: BACKUP, message: `could not be checked: ${found.message}`, fix }];
+    }
+    const answers = found.scenarios.map(answerTo);
+    if (answers.length === 0) answers.push(ok('this is a lab: it is lost with this workstation'));
+    return [...answers, ...found.risks.map(problemOf)];
+  },
+};
+
+/** The risks have the fixes. */
+function answerTo({ lost, at_risk, outcome }: Scenario): Finding {
+  const label = LABELS[lost];
+  return at_risk
+    ? { label, severity: 'notice', subject: BACKUP, message: outcome, fix: '' }
+    : { ...ok(outcome), label };
+}
+
+function problemOf({ id, message, fix }: Risk): Problem {
+  const risk: Problem = { label: 'recovery risk', severity: 'notice', subject: BACKUP, message, fix };
+  return id === 'kit-outdated' ? { ...risk, code: 'QRT-KIT-OUTDATED', severity: 'warning', subject: holder() } : risk;
+}
+
+/** Unfinished replacements of keys that former share holders know. */
+export const keys: Check<'store'> = {
+  name: 'keys',
+  observes: 'store',
+  async run({ environment, spec }) {
+    const reminders = await keyReminders(environment, spec);
+    return reminders.map((reminder) => ({ ...reminder, severity: 'notice', subject: holder() }));
+  },
+};
