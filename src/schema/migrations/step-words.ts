@@ -29,7 +29,7 @@ const RELEASED: readonly (readonly [words: RegExp, read: (first: string, second?
   [/^let the others join$/, () => ({ type: 'let-others-join' })],
   [/^let (\S+) join$/, (node) => ({ type: 'let-join', node })],
   [/^forget the lost members$/, () => ({ type: 'forget-lost' })],
-  [/^take a safety snapshot before (\S+) is restored$/, (before) => ({ type: 'take-safety-snapshot', before })],
+  [/^take a safety snapshot before (\S+) is /, (before) => ({ type: 'take-safety-snapshot', before })],
   [/^restore (\S+) into (\S+)$/, (snapshot, node = '') => ({ type: 'restore-into', snapshot, node })],
   [/^restore (\S+)$/, (snapshot) => ({ type: 'restore-cluster', snapshot })],
   [new RegExp(`^(${ON_A_NODE}) (\\S+)$`), (type, node = '') => ({ type, node })],

@@ -84,7 +84,13 @@ describe('a document of an earlier release', () => {
     expect(history).toEqual([[{ ...ENTRY, tolerance: 0 }]]);
   });
 
-  test('has the same in a report, whose time without tolerance is unknown', async () => {
+  test.each(['is put back', 'is restored'])('has the safety snapshot before one that %s', (words) => {
+    const stored = { step: `take a safety snapshot before s-1 ${words}` };
+    const what = { type: 'take-safety-snapshot', before: 's-1' };
+    expect(upgradeDocument('journal/00000001/000001', stored)).toEqual({ ...stored, what });
+  });
+
+  test('has steps as data and no negative tolerance in a report, whose time without tolerance is unknown', async () => {
     const key = 'reports/deploy-00000001.json';
     const step = without(REPORT.steps[0] ?? {}, 'what');
     const steps = ['join a as a non-voter', 'other words'].map((words) => ({ ...step, step: words, tolerance: -2 }));
