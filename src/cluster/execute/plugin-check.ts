@@ -90,7 +90,7 @@ export class PluginCheck {
     return null;
   }
 
-  /** Null while the leader does not answer. Empty for older clusters, whose operators may not read the mounts. */
+  /** Null while the leader does not answer. Empty if the operator may not read the mounts, as after the restore of an old snapshot. */
   async #mounts({
     machine,
     status,

@@ -34,7 +34,7 @@ async function countsOf(engine: EngineClient, path: string, type: string): Promi
       counts[AUTH_LISTS[list]] = (await engine.list(`auth/${path}/${list}`)).length;
     return counts;
   } catch (error) {
-    // The observer's policy is of an earlier release, or a plugin has other paths.
+    // The observer's policy is from an old snapshot, or a plugin has other paths.
     if (error instanceof EngineError) return null;
     throw error;
   }

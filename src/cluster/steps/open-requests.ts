@@ -27,7 +27,7 @@ const SNAPSHOT = 'sys/storage/raft/snapshot';
 
 /**
  * Waits until the leader has no long-running request. Does nothing if the role may not list requests, as under the
- * policies of an earlier release.
+ * policies that an old snapshot brings back.
  *
  * @throws QuorateError `QRT-LEADER-BUSY` with the mounts of requests that do not end, or if no request is answered
  */

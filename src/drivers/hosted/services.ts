@@ -152,7 +152,7 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
 
   /**
    * Takes the clients that are redirected to the server's other node, for longer than a step-down can take. The rule is
-   * added to the loaded table, which may be that of an earlier release.
+   * added to the loaded table.
    *
    * @param from that node's address. @param to its own
    */
