@@ -60,6 +60,7 @@ export function fakeNode(engine: FakeEngine = {}, change: Partial<Node> = {}): {
     faults: new NodeFaults(),
     copying: new Serializer(),
     replicas: new Replicas(dir),
+    snapshots: null,
     renewalFailure: null,
     successors: [],
     shares: new GivenShares(),
