@@ -70,6 +70,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   let lab: Lab;
   let access: LabAccess;
   let bootstrapped: StatusReport;
+  let balancer: string;
   /** The nodes of the previous release. */
   let previous: readonly string[];
   let snapshot: string;
@@ -77,7 +78,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
   const isNewest = release === RELEASED.at(-1);
 
   const verdict = (code: number) => writeFileSync(path.join(lab.dir, 'verdict'), `${code}`);
-  const secrets = async () => (await access.admin(await access.balancer())).kv2(MOUNT);
+  const secrets = async () => (await access.admin(balancer)).kv2(MOUNT);
   const succeeds = async (command: string, ...more: string[]): Promise<string> => {
     const { exitCode, stdout, text } = await lab.quorate([...command.split(' '), lab.environment, ...more]);
     expect(exitCode, `${command}: ${text}`).toBe(0);
@@ -100,7 +101,8 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     await lab.cdktfDeploy();
     bootstrapped = await lab.status();
     access = new LabAccess(lab);
-    await access.prepareMount(await access.balancer());
+    balancer = await access.balancer();
+    await access.prepareMount(balancer);
     await (await secrets()).put('kept', { value: 'from the release' });
     snapshot = JSON.parse(await succeeds('snapshot take', '--json')).id;
     lab.takeSources();
@@ -150,7 +152,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
         await succeeds(command);
       }
       // A plan waits for standbys that the new leader's autopilot has not heard from yet.
-      const { autopilot } = await access.admin(await access.balancer());
+      const { autopilot } = await access.admin(balancer);
       await expect
         .poll(() => autopilot.state(), { timeout: 15_000 })
         .toMatchObject({ healthy: true, failure_tolerance: 1 });
