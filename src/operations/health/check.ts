@@ -8,6 +8,7 @@ import type {
 } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import type { ServerFindings } from '../../platforms/index.js';
+import type { QuorateError } from '../../schema/index.js';
 import type { Recovery } from '../backup/recovery.js';
 import type { Finding } from './finding.js';
 import type { Firewalls } from './firewalls.js';
@@ -35,6 +36,8 @@ export interface DetailedObservation extends ClusterObservation {
   readonly hasAllUrls: boolean;
   readonly namespaces: readonly SealableNamespace[];
   readonly servers: readonly ServerFindings[];
+  /** Set if the cluster runs on nodes that the store does not know. */
+  readonly outdatedStore: QuorateError | undefined;
   /** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */
   readonly hasOlderPolicies: boolean;
 }

@@ -7,6 +7,7 @@ import {
   statusOf,
 } from '../../cluster/index.js';
 import {
+  assertCurrentStore,
   type Environment,
   examineServers,
   observeCluster,
@@ -15,7 +16,7 @@ import {
 } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
-import { reasonOf } from '../../schema/index.js';
+import { hasCode, reasonOf } from '../../schema/index.js';
 import { readRecovery } from '../backup/recovery.js';
 import type { ClusterObservation, DetailedObservation, StoreObservation } from './check.js';
 import { readFirewalls } from './firewalls.js';
@@ -42,9 +43,14 @@ export async function observeDetails(
     examineServers(environment),
   ]);
   if (!observed) return undefined;
-  const details = { ...observed, environment, servers, hasAllUrls: urls === 'all' };
-  if (!details.hasAllUrls) return details;
   const { spec, observation } = observed;
+  // Without this answer no fix is safe to print, so any other failure ends the observation.
+  const outdatedStore = await assertCurrentStore(environment, observation).then(
+    () => undefined,
+    (error) => (hasCode(error, 'QRT-STORE-OUTDATED') ? error : Promise.reject(error)),
+  );
+  const details = { ...observed, environment, servers, outdatedStore, hasAllUrls: urls === 'all' };
+  if (!details.hasAllUrls) return details;
   try {
     const all = await withCluster(environment, spec, ({ logins }) => readPublishedUrls(logins, observation, 'all'));
     return { ...details, urls: all };

@@ -1,6 +1,5 @@
 // What makes the fixes of all other problems unsafe.
-import { assertCurrentStore, oldAgentsError, orphanedApply } from '../../../environment/index.js';
-import { hasCode } from '../../../schema/index.js';
+import { oldAgentsError, orphanedApply } from '../../../environment/index.js';
 import type { Check } from '../check.js';
 import { CLUSTER, ok, WORKSTATION } from '../finding.js';
 
@@ -8,15 +7,10 @@ import { CLUSTER, ok, WORKSTATION } from '../finding.js';
 export const currentStore: Check<'details'> = {
   name: 'store',
   observes: 'details',
-  async run({ environment, observation }) {
-    try {
-      await assertCurrentStore(environment, observation);
-      return [ok()];
-    } catch (error) {
-      if (!hasCode(error, 'QRT-STORE-OUTDATED')) throw error;
-      const { code, message, fix } = error;
-      return [{ code, severity: 'error', subject: WORKSTATION, message, fix, disproves: 'all' }];
-    }
+  run({ outdatedStore }) {
+    if (!outdatedStore) return [ok()];
+    const { code, message, fix } = outdatedStore;
+    return [{ code, severity: 'error', subject: WORKSTATION, message, fix, disproves: 'all' }];
   },
 };
 

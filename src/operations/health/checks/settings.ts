@@ -26,13 +26,14 @@ export const settings: Check<'cluster'> = {
       ...observed.unread.map((what) => unknown(`the leader ${cluster?.active} did not report its ${what}`, again)),
     ];
     const next = nextDeploy(observed);
-    if (next) findings.push({ ...next, severity: 'error', subject: CLUSTER, explainedBy: 'any' });
+    if (next)
+      findings.push({ ...next, severity: 'error', subject: CLUSTER, explainedBy: 'any', isNormalInOperations: true });
     return findings;
   },
 };
 
 /** What the next deploy would do, or why it would be held. */
-function nextDeploy({ spec, observation: { observed }, now }: ClusterObservation): (Text & Partial<Problem>) | null {
+function nextDeploy({ spec, observation: { observed }, now }: ClusterObservation): Text | null {
   // A pause is told elsewhere: it delays the steps and does not change them.
   const noted = { ...observed, paused: null, opState: noteObservation(observed, now) };
   const decision = decide(desiredOf(spec), noted, capabilitiesNow(spec, noted), now);
@@ -47,7 +48,6 @@ function nextDeploy({ spec, observation: { observed }, now }: ClusterObservation
   const { step, reason } = next;
   return {
     code: 'QRT-UNFINISHED',
-    isNormalInOperations: true,
     message: `a deploy is needed: ${describeStep(step)}, because ${reason}`,
     fix: `Run \`${deployCommand(spec.environment)}\`.`,
   };
