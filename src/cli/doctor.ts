@@ -1,16 +1,14 @@
 import { Command } from 'commander';
+import type { EngineClient } from '../engine/index.js';
 import { environmentOf, findProjectDir } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
-import { configurationOf, hasStacks } from '../terraform/synthesis.js';
-import { examine } from './doctor/checks.js';
-import { type Finding, fail, ok } from './doctor/finding.js';
-import { checkIssuers } from './doctor/issuers.js';
-import { checkAccess } from './doctor/keys.js';
-import { checkNodeUrls } from './doctor/node-urls.js';
-import { checkRecovery } from './doctor/recovery.js';
-import { checkService } from './doctor/service.js';
+import { type DoctorLine, readDoctorReport } from '../operations/health/doctor.js';
+import type { ProjectRequest } from '../operations/health/project.js';
+import { type Paint, paintFor, plain } from '../schema/index.js';
+import { deployed } from './day-two.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
+import { ownerOf, ownToken } from './login/own-token.js';
+import { withSession } from './login/session.js';
 
 interface DoctorOptions {
   readonly issuer?: readonly string[];
@@ -18,69 +16,51 @@ interface DoctorOptions {
   readonly quiet: boolean;
 }
 
-/** `quorate doctor [ENV]`: whether this host has what a deploy needs. Changes nothing but the release data in the cache. */
+/** `quorate doctor [ENV]`: runs every check. Changes nothing but the release data in the cache. */
 export function doctorCommand(io: CommandIO = processIO): Command {
   const command = new Command('doctor')
-    .argument(
-      '[environment]',
-      'check its stack, its address, its issuers, the release of its engine, and whether it could be recovered',
-    )
+    .argument('[environment]', 'also check its stack, its servers, its issuers, and everything that `status` checks')
     .option('--issuer <url...>', 'test from its nodes whether these OIDC issuers can be reached, too')
     .option('--json', 'print the checks as JSON', false)
     .option('--quiet', 'print only what is missing or wrong', false)
-    .action((name: string | undefined, { issuer = [], json, quiet }: DoctorOptions) =>
+    .action((name: string | undefined, { issuer, json, quiet }: DoctorOptions) =>
       runCommand(io, EXIT.failed, async () => {
-        const environment = name === undefined ? null : environmentOf(io.cwd, name).name;
-        const { findings, configuration } = await checkStack(io, environment);
-        const surroundings = { project: findProjectDir(io.cwd), env: io.env, environment, configuration };
-        const [ofHost, { recovery, findings: ofRecovery }, ofUrls, ofIssuers] = await Promise.all([
-          examine(surroundings),
-          checkRecovery(surroundings),
-          checkNodeUrls(surroundings),
-          checkIssuers(surroundings, issuer, (text) => io.note(text)),
-        ]);
-        const checks = [
-          ...ofHost,
-          ...findings,
-          ...ofUrls,
-          ...ofIssuers,
-          ...(await checkService(surroundings)),
-          ...(await checkAccess(io, name)),
-          ...ofRecovery,
-        ];
-        const ready = checks.every(({ result }) => result !== 'fail');
-        const shown = quiet ? checks.filter(({ result }) => result !== 'ok') : checks;
-        if (json) io.print(JSON.stringify({ ready, checks: shown, ...(recovery && { recovery }) }, null, 2));
-        else if (shown.length > 0) io.print(renderFindings(shown, paintFor(io.interactive, io.env)));
-        return ready ? EXIT.done : EXIT.failed;
+        const environment = name === undefined ? undefined : environmentOf(io.cwd, name);
+        const request: ProjectRequest = {
+          project: findProjectDir(io.cwd),
+          env: io.env,
+          environment: environment?.name ?? null,
+          issuers: issuer,
+          progress: io.note,
+          asCaller: name === undefined ? undefined : (read) => asCaller(io, name, read),
+        };
+        const report = await readDoctorReport(request, environment);
+        const checks = quiet ? report.checks.filter(({ result }) => result !== 'ok') : report.checks;
+        if (json) io.print(JSON.stringify({ ...report, checks }, null, 2));
+        else if (checks.length > 0) io.print(renderLines(checks, paintFor(io.interactive, io.env)));
+        return report.ready ? EXIT.done : EXIT.failed;
       }),
     );
   return withExitCodes(command, { 0: 'nothing is missing', 1: 'something is missing' });
 }
 
-/** Synthesizes the stack of an environment, and says why where that fails. */
-async function checkStack(
-  { cwd }: CommandIO,
-  environment: string | null,
-): Promise<{ readonly findings: readonly Finding[]; readonly configuration?: unknown }> {
-  try {
-    if (environment === null || !hasStacks(cwd)) return { findings: [] };
-    const configuration = await configurationOf(cwd, environment, { note: () => undefined });
-    return { findings: [ok('stack', `${environment} can be synthesized`)], configuration };
-  } catch (error) {
-    if (error instanceof QuorateError) return { findings: [fail('stack', error.message, error.fix)] };
-    throw error;
-  }
+/** Undefined if the caller is not logged in. */
+async function asCaller<T>(io: CommandIO, name: string, read: (client: EngineClient) => Promise<T>) {
+  const target = { name, ...(await deployed(io.cwd, name)) };
+  return await withSession({ ...io, note: () => undefined }, target, async (session) => {
+    const { token } = await ownToken(session);
+    return (await ownerOf(session, token)) && (await read(session.client.withToken(token)));
+  });
 }
 
 const COLOURS = { ok: 'green', warn: 'yellow', fail: 'red' } as const;
 
 /** One line per check, with its fix below it. */
-export function renderFindings(findings: readonly Finding[], paint: Paint = plain): string {
-  const width = Math.max(0, ...findings.map(({ check }) => check.length));
-  return findings
-    .flatMap(({ check, result, message, fix }) => [
-      `${paint(COLOURS[result], result.padEnd(4))}  ${check.padEnd(width)}  ${message}`,
+export function renderLines(lines: readonly DoctorLine[], paint: Paint = plain): string {
+  const width = Math.max(0, ...lines.map(({ check }) => check.length));
+  return lines
+    .flatMap(({ check, result, code, message, fix }) => [
+      `${paint(COLOURS[result], result.padEnd(4))}  ${check.padEnd(width)}  ${code ? `${code}: ` : ''}${message}`,
       ...(fix === null ? [] : fix.split('\n').map((line) => `${' '.repeat(width + 8)}${line}`)),
     ])
     .join('\n');

@@ -121,7 +121,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
   },
   'When something is wrong:': {
     doctor: [
-      'check that this host has what a deploy needs, and say how to install what is missing',
+      'check that this host and the servers have what a deploy needs, add what status finds, and print the fixes',
       async (io) => (await import('./doctor.js')).doctorCommand(io),
     ],
     logs: [

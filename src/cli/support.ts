@@ -4,10 +4,10 @@ import type { Command } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { type Environment, environmentOf } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
+import { terraform } from '../operations/health/checks/project/terraform.js';
+import { runChecks } from '../operations/health/run.js';
 import { writeSupportArchive } from '../operations/support/archive.js';
 import { collectSupport } from '../operations/support/collect.js';
-import { reasonOf } from '../schema/index.js';
-import { checkTerraform } from './doctor/terraform.js';
 import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
 
 /** `quorate support ENV`: writes one archive for a bug report. */
@@ -35,12 +35,12 @@ export function supportCommand(io: CommandIO = processIO): Command {
 }
 
 async function versionsOf({ name, paths }: Environment, { env }: CommandIO): Promise<object> {
-  const terraform = async () =>
-    (await checkTerraform({ project: dirname(paths.root), environment: name, env })).message;
+  const project = { project: dirname(paths.root), environment: name, env };
+  const [tool] = await runChecks({ project }, [terraform]);
   return {
     quorate: packageJson.version,
     node: process.version,
     system: `${type()} ${release()} ${arch()}`,
-    terraform: await terraform().catch(reasonOf),
+    terraform: tool?.findings[0]?.message,
   };
 }

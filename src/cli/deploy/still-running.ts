@@ -4,11 +4,10 @@ import * as z from 'zod';
 import { readSpec } from '../../cluster/index.js';
 import { type Environment, environmentOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { assertNoMachinesAt, assertNotRunning } from '../../operations/deploy/existing-cluster.js';
+import { assertNoMachinesAt, assertNotRunning, endpointOf } from '../../operations/deploy/existing-cluster.js';
 import { isRemote } from '../../platforms/index.js';
 import { environmentName, hasCode, onCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { hasStacks, synthesise } from '../../terraform/synthesis.js';
-import { endpointOf } from '../doctor/store.js';
 import { hostsIn, logInToHosts } from '../host-logins.js';
 
 const site = z.object({ type: z.string(), region: z.string().optional() });

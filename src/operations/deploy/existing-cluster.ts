@@ -5,7 +5,7 @@ import { readSpec } from '../../cluster/index.js';
 import type { Environment } from '../../environment/index.js';
 import { httpRequest } from '../../lib/index.js';
 import { isRemote, type Site } from '../../platforms/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { PORTS, QuorateError } from '../../schema/index.js';
 import { missingStore } from '../../state/index.js';
 
 const ANSWER_MS = 3_000;
@@ -82,4 +82,27 @@ async function issuersAt({ host, port }: Endpoint): Promise<readonly string[] | 
   } catch {
     return null;
   }
+}
+
+const cluster = z.object({
+  balancer_address: z.string().regex(/^[\w.-]+$/),
+  port: z.number().default(PORTS.api),
+  standby_of: z.undefined().optional(),
+});
+const machines = z.record(z.string(), z.object({ identity: z.string().optional(), seed: z.string().optional() }));
+const synthesised = z.object({
+  resource: z.object({
+    quorate_cluster: z.object({ cluster }),
+    quorate_stock_machine: machines.default({}),
+    quorate_hosted_machine: machines.default({}),
+  }),
+});
+
+/** The endpoint of a new cluster on the user's own servers, if the stack specifies it literally. */
+export function endpointOf(configuration: unknown): Endpoint | null {
+  const resource = synthesised.safeParse(configuration).data?.resource;
+  const [machine] = Object.values({ ...resource?.quorate_stock_machine, ...resource?.quorate_hosted_machine });
+  if (!resource || !machine) return null;
+  const { balancer_address: host, port } = resource.quorate_cluster.cluster;
+  return { host, port, isVirtual: (machine.identity ?? machine.seed ?? '').includes('virtual_ip') };
 }

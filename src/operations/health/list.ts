@@ -13,6 +13,7 @@ import { namespaces, nodeUrls } from './checks/mounts.js';
 import { clients, peers } from './checks/network.js';
 import { nodes } from './checks/nodes.js';
 import { operations } from './checks/operations.js';
+import { PROJECT_CHECKS } from './checks/project/list.js';
 import { quorum } from './checks/quorum.js';
 import { keys, recovery } from './checks/recovery.js';
 import { replication } from './checks/replication.js';
@@ -27,6 +28,7 @@ import { tolerance } from './checks/tolerance.js';
 
 /** Every check, in the order in which to fix what they find. */
 export const CHECKS: readonly AnyCheck[] = [
+  ...PROJECT_CHECKS,
   currentStore,
   killedDeploy,
   oldAgents,

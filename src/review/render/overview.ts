@@ -1,5 +1,5 @@
 // The first screen of every report: what changes, what clients notice, what cannot be undone, and what to approve.
-import { describeStep, spareVoters } from '../../schema/index.js';
+import { describeStep, type SealType, type Step, spareVoters } from '../../schema/index.js';
 import { counted, type SafeText, say } from '../mask/safe-text.js';
 import { engineChange, type Finding, type QuorumVerdict, type Review } from '../model.js';
 import { changesProduct, engineHeadline } from '../verdict/headline.js';
@@ -71,18 +71,23 @@ function votersDown({ moments: [now] }: QuorumVerdict): number {
   return now?.voters && now.quorum ? now.voters - now.quorum - spareVoters(now) : 0;
 }
 
-/** How steps begin. A plan holds its steps as text only. */
+/** Terraform's plan holds steps as text only. These patterns come from the table that has written it. */
 const STEPS = {
-  join: describeStep({ type: 'join', node: '', leader: '', nonVoter: false }),
-  remove: describeStep({ type: 'remove', node: '' }),
-  restart: describeStep({ type: 'restart', node: '' }),
-  stepDown: describeStep({ type: 'step-down', node: '' }),
-  restore: describeStep({ type: 'restore', snapshot: '' }),
+  join: patternOf({ type: 'join', node: '.*', leader: '', nonVoter: false }),
+  remove: patternOf({ type: 'remove', node: '.*' }),
+  restart: patternOf({ type: 'restart', node: '.*' }),
+  stepDown: patternOf({ type: 'step-down', node: '.*' }),
+  restore: patternOf({ type: 'restore', snapshot: '.*' }),
+  migrateSeal: patternOf({ type: 'migrate-seal', node: '.*', from: '', to: '.*' as SealType }),
 };
+
+function patternOf(step: Step): RegExp {
+  return new RegExp(`^${describeStep(step)}`);
+}
 
 /** Positions of the steps of one kind in the membership plan. */
 function positions({ membership_plan: steps }: QuorumVerdict, kind: keyof typeof STEPS): number[] {
-  return (steps ?? []).flatMap(({ step }, index) => (step.startsWith(STEPS[kind]) ? [index] : []));
+  return (steps ?? []).flatMap(({ step }, index) => (STEPS[kind].test(step) ? [index] : []));
 }
 
 function replacesAll({ verdict, machines }: QuorumVerdict): boolean {
@@ -114,14 +119,14 @@ function impactOf(cluster: QuorumVerdict): SafeText[] {
 
 /** The pause of a leadership move is measured in docs/figures.md. */
 function interruptionOf(cluster: QuorumVerdict): SafeText | null {
-  const { verdict, moments, voters, membership_plan: steps } = cluster;
+  const { verdict, moments, voters } = cluster;
   const has = (kind: keyof typeof STEPS) => positions(cluster, kind).length > 0;
   if (verdict === 'destroyed') return cluster.empty ? null : say`every client loses access`;
   if (verdict === 'unclear') return say`interruptions are not known before the apply`;
   if (verdict === 'bootstrap') return null;
   if (has('restore')) return say`requests fail while the snapshot is restored`;
   if (moments.some(({ shortfall }) => shortfall)) return say`requests fail while there is no quorum`;
-  if (steps?.some(({ step }) => step.includes(' with the seal '))) return say`writes pause while the seal migrates`;
+  if (has('migrateSeal')) return say`writes pause while the seal migrates`;
   if (has('restart') && voters.before === 1) return say`requests fail while the only node restarts`;
   // With a peer seal, the new nodes restart to rotate its key.
   if (replacesAll(cluster) && has('restart')) return say`writes pause twice, for about 1 s each`;

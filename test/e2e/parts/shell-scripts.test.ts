@@ -2,7 +2,6 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { SystemSsh } from '../../../src/channel/index.js';
-import { checkOutsideHosts } from '../../../src/cli/doctor/hosts.js';
 import { inspectServers } from '../../../src/cli/init/servers.js';
 import { EarlyUpload } from '../../../src/drivers/hosted/early-upload.js';
 import { firewallCommands, rejectedRedirect } from '../../../src/drivers/hosted/firewall/commands.js';
@@ -38,6 +37,7 @@ import { connectFrom } from '../../../src/operations/adopt/installation/client.j
 import { readFiles, readProcess } from '../../../src/operations/adopt/installation/process.js';
 import { findNodes, readNodeFile } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { raftNameObstacles, serverObstacles } from '../../../src/operations/adopt/preflight/servers.js';
+import { outsideHosts } from '../../../src/operations/health/checks/project/outside-hosts.js';
 import { assertLost } from '../../../src/operations/kits/survivors.js';
 import * as programs from '../../../src/operations/set-up/programs.js';
 import { hasService, installService, machineOf, startService } from '../../../src/operations/set-up/service.js';
@@ -262,7 +262,7 @@ async function setUpProduction(): Promise<void> {
     ],
     ...[backups.list(), backups.preserve(manifest, partial({})), (await backups.archive(manifest)).toArray()],
     assertLost({ project, name: 'prod', remains, members: ['127.0.0.1'], lost: [] }),
-    checkOutsideHosts(partial({ configuration, project })),
+    Promise.resolve(outsideHosts.run(partial({ configuration, project }))),
   );
 }
 

@@ -1,6 +1,5 @@
 import { TerraformStack, Testing } from 'cdktf';
 import { expect, test } from 'vitest';
-import { wrappingIn } from '../../../src/cli/doctor/wrapping.js';
 import {
   Custody,
   Engine,
@@ -10,6 +9,7 @@ import {
   Platform,
   Seal,
 } from '../../../src/constructs/index.js';
+import { wrappingIn } from '../../../src/operations/health/checks/project/hosts.js';
 import { credentialsIdOf, readAtStart, sealConfiguration } from '../../../src/schema/index.js';
 import { CONFIGURATION } from '../../support/agent/machine.js';
 

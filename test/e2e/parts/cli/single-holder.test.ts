@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { checkRecovery } from '../../../../src/cli/doctor/recovery.js';
 import { storeCommand } from '../../../../src/cli/store.js';
+import { readSpec } from '../../../../src/cluster/index.js';
 import { openEnvironment } from '../../../../src/environment/index.js';
+import { readRecovery } from '../../../../src/operations/backup/recovery.js';
 import { HAS_ROOT_SSHD, Workstation } from '../../../support/channel/workstation.js';
 import { call } from '../../../support/cli/called.js';
 import { projectWith } from '../../../support/cli/project.js';
@@ -28,7 +29,9 @@ async function move(dir: string): Promise<string> {
 }
 
 async function risksIn(project: string) {
-  const { recovery } = await checkRecovery({ project, environment: 'prod', env: { HOME: project } });
+  const environment = openEnvironment(project, 'prod');
+  const spec = await readSpec(environment.store);
+  const recovery = spec && (await readRecovery(environment, spec, undefined, { HOME: project }));
   return recovery?.risks.map(({ id }) => id).filter((id) => /local|holder/.test(id));
 }
 

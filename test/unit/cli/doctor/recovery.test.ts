@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { expect, test } from 'vitest';
-import { checkRecovery } from '../../../../src/cli/doctor/recovery.js';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { doctorCommand } from '../../../../src/cli/doctor.js';
 import { keysCommand } from '../../../../src/cli/keys.js';
 import { snapshotCommand } from '../../../../src/cli/snapshot.js';
 import { statusCommand } from '../../../../src/cli/status.js';
@@ -10,6 +10,7 @@ import type { ClusterSpec } from '../../../../src/cluster/index.js';
 import { createPersonalKey, ensureKeyPair, readPersonalKey } from '../../../../src/custody/index.js';
 import { recordClusterCheck, recordPull, recordSnapshotCheck } from '../../../../src/operations/backup/records.js';
 import { readRecovery } from '../../../../src/operations/backup/recovery.js';
+import type { DoctorReport } from '../../../../src/operations/health/doctor.js';
 import { type StatusReport, snapshotStorage } from '../../../../src/schema/index.js';
 import { call } from '../../../support/cli/called.js';
 import { deployedProject } from '../../../support/cli/project.js';
@@ -28,21 +29,25 @@ const STORAGE = sized(`\n${sized('core/seal-config')}\x12${sized(CONFIG)}`);
 async function project(holders = TEAM, change: Partial<ClusterSpec> = {}) {
   const { dir, environment } = await deployedProject();
   const { spec, sealed } = await initialize(environment, holders, change);
-  const doctor = (env = {}) => checkRecovery({ project: dir, environment: 'test', env: { HOME: dir, ...env } });
-  const risks = async () => (await doctor()).recovery?.risks.map(({ id }) => id);
+  const recovery = () => readRecovery(environment, spec, undefined, { HOME: dir });
+  const risks = async () => (await recovery())?.risks.map(({ id }) => id);
   const snapshot = async (cluster_id = ORIGIN.cluster_id, index = 42) => {
     const archive = Readable.from([await archiveOf(index, STORAGE)]);
     const manifest = await environment.snapshots.keep(archive, { ...ORIGIN, cluster_id });
     return { manifest, path: environment.snapshots.archiveOf(manifest.id), seal: 'shamir', fingerprint: null } as const;
   };
-  return { dir, environment, spec, sealed, doctor, risks, snapshot };
+  return { dir, environment, spec, sealed, recovery, risks, snapshot };
 }
 
 test('a sole operator is told what each loss would mean, by warnings only, and status reminds them in one line', async () => {
   const env = { HOME: await temporaryDir() };
   const { fingerprint } = await readPersonalKey((await createPersonalKey(env, 'me')).file);
-  const { dir, doctor } = await project([fingerprint]);
-  const { findings, recovery } = await doctor(env);
+  const { dir } = await project([fingerprint]);
+  vi.stubEnv('HOME', env.HOME);
+  vi.stubEnv('XDG_CONFIG_HOME', undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { checks, recovery }: DoctorReport = JSON.parse((await call(doctorCommand, dir, ['test', '--json'])).stdout);
+  const findings = checks.filter(({ check }) => /^(if|recovery)/.test(check));
   expect(findings.map(({ result, check, message }) => `${result} ${check}: ${message}`)).toEqual([
     expect.stringMatching(/^warn if computer lost: .*the store and the private key/),
     expect.stringMatching(/^warn if store lost: the shares are lost with it/),
@@ -96,11 +101,11 @@ test.each([[['a1', 'b2']], [['a1', 'a1', 'b2']]])(
 );
 
 test('only a recent pull counts as a copy, and pulling an older snapshot does not undo it', async () => {
-  const { environment, doctor, risks, snapshot } = await project();
+  const { environment, recovery, risks, snapshot } = await project();
   const { manifest } = await snapshot();
   const old = { ...manifest, taken: '2020-01-02T00:00:00.000Z' };
   await recordPull(environment, old);
-  expect((await doctor()).recovery?.risks[0]?.message).toBe('no snapshot copy outside the cluster since 2020-01-02');
+  expect((await recovery())?.risks[0]?.message).toBe('no snapshot copy outside the cluster since 2020-01-02');
   for (const one of [manifest, old]) await recordPull(environment, one);
   expect(await risks()).not.toContain('no-snapshot-copy');
 });

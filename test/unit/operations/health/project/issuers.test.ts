@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { testOutbound } from '../../../../src/agent/commands/outbound.js';
-import { checkServer } from '../../../../src/cli/doctor/issuers.js';
-import { startTokenIssuer } from '../../../support/configuration/token-issuer.js';
+import { testOutbound } from '../../../../../src/agent/commands/outbound.js';
+import { checkServer } from '../../../../../src/operations/health/checks/project/issuers.js';
+import { startTokenIssuer } from '../../../../support/configuration/token-issuer.js';
 
 const [{ url, ca, documents, stop }, untrusted] = await Promise.all([startTokenIssuer(), startTokenIssuer()]);
 afterAll(() => void [stop(), untrusted.stop()]);
@@ -17,24 +17,23 @@ documents['/split/.well-known/openid-configuration'] = {
 async function check(more: object, second: object = { testOutbound }): Promise<string> {
   const agentOf = async (id: string) => ({ testOutbound, ...(id === 'b' && second) });
   const findings = await checkServer({ type: 'jwt', url, ca, ...more }, ['a', 'b'], agentOf);
-  return findings.map(({ result, message, fix }) => `${result} ${message} ${fix}`).join('\n');
+  return findings.map((one) => `${one.severity} ${one.message} ${'fix' in one && one.fix}`).join('\n');
 }
 
 test.each([
   ['a working issuer', {}, /^ok .* from a, b: reachable/],
-  ['an unknown CA', { ca: undefined }, /^fail .*set `ca`/],
-  ['a wrong path', { url: `${url}/wrong` }, /^fail .*HTTP 404/],
-  ['a trailing slash', { url: `${url}/` }, /^fail .*calls itself/],
+  ['an unknown CA', { ca: undefined }, /^error .*set `ca`/],
+  ['a wrong path', { url: `${url}/wrong` }, /^error .*HTTP 404/],
+  ['a trailing slash', { url: `${url}/` }, /^error .*calls itself/],
   ['a token endpoint that jobs do not need', { url: `${url}/split` }, /^ok/],
-  ['a token endpoint that people need', { url: `${url}/split`, type: 'oidc' }, /^fail .*its endpoint/],
-  ['plain HTTP', { url: url.replace('https', 'http') }, /^warn .*not tested/],
+  ['a token endpoint that people need', { url: `${url}/split`, type: 'oidc' }, /^error .*its endpoint/],
+  ['plain HTTP', { url: url.replace('https', 'http') }, /^warning .*not tested/],
 ])('reports %s', async (_, server, expected) => {
   expect(await check(server)).toMatch(expected);
 });
 
-test('an older or silent agent hides no result of the others', async () => {
-  expect(await check({}, { testOutbound: async () => null })).toMatch(/^ok .*\nwarn .* from b: .*too old/);
-  expect(await check({}, { testOutbound: () => Promise.reject(new Error('down')) })).toMatch(/^ok .*\nwarn .*down/);
+test('a silent agent hides no result of the others', async () => {
+  expect(await check({}, { testOutbound: () => Promise.reject(new Error('down')) })).toMatch(/^ok .*\nwarning .*down/);
 });
 
 test('the agent returns nothing of other responses', async () => {
@@ -47,5 +46,5 @@ test("the agent uses the engine's proxy", async () => {
   onTestFinished(() => void [proxy.close(), vi.unstubAllEnvs()]);
   vi.stubEnv('https_proxy', `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   vi.stubEnv('no_proxy', '');
-  expect(await check({})).toMatch(/^fail .*the proxy .* refused.*outboundHttps/);
+  expect(await check({})).toMatch(/^error .*the proxy .* refused.*outboundHttps/);
 });

@@ -1,21 +1,30 @@
 // Whether nodes on their servers' own addresses serve whom the servers' firewalls admit, and whether what depended on an
 // adopted installation still works.
-import { type ClusterSpec, type InPlaceRecord, membersOf, OpStateStore, readSpec } from '../../cluster/index.js';
-import { SealedStore } from '../../custody/index.js';
-import { HostShell, isAbsent, readFirewall } from '../../drivers/index.js';
-import type { AuditDevice } from '../../engine/index.js';
-import { type Environment, openEnvironment, withCluster } from '../../environment/index.js';
-import { type Dependent, merged, stops } from '../../operations/adopt/dependents/dependent.js';
-import { dependentsOn } from '../../operations/adopt/dependents/survey.js';
-import { readSettings } from '../../operations/adopt/installation/read.js';
-import { clientAccessOf, type PlannedStack, plannedStack } from '../../operations/adopt/preflight/stack.js';
-import { reasonOf, visible } from '../../schema/index.js';
-import { type Finding, fail, ok, type Surroundings, warn } from './finding.js';
+import { type ClusterSpec, type InPlaceRecord, membersOf, OpStateStore, readSpec } from '../../../../cluster/index.js';
+import { SealedStore } from '../../../../custody/index.js';
+import { HostShell, isAbsent, readFirewall } from '../../../../drivers/index.js';
+import type { AuditDevice } from '../../../../engine/index.js';
+import { type Environment, openEnvironment, withCluster } from '../../../../environment/index.js';
+import { reasonOf, visible } from '../../../../schema/index.js';
+import { type Dependent, merged, stops } from '../../../adopt/dependents/dependent.js';
+import { dependentsOn } from '../../../adopt/dependents/survey.js';
+import { readSettings } from '../../../adopt/installation/read.js';
+import { clientAccessOf, type PlannedStack, plannedStack } from '../../../adopt/preflight/stack.js';
+import type { Check } from '../../check.js';
+import { type Finding, ok } from '../../finding.js';
+import { failure, onServer, warning } from './problems.js';
 
-/** Empty for other stacks. A server without a login is reported by the check of the hosts. */
-export async function checkClients({ configuration, project }: Surroundings): Promise<readonly Finding[]> {
-  const stack = stackOn(configuration);
-  if (stack === undefined) return [];
+/** It does not apply to other stacks. A server without a login is reported by the check of the hosts. */
+export const clients: Check<'project'> = {
+  name: 'clients',
+  observes: 'project',
+  run({ configuration, project }) {
+    const stack = stackOn(configuration);
+    return stack === undefined ? [] : examineServers(stack, project);
+  },
+};
+
+async function examineServers(stack: PlannedStack, project: string): Promise<Finding[]> {
   const environment = openEnvironment(project, stack.environment);
   const { record, spec } = (await takeoverOf(environment).catch(() => undefined)) ?? {};
   const devices = spec ? await auditDevices(environment, spec).catch((error: unknown) => reasonOf(error)) : {};
@@ -23,7 +32,9 @@ export async function checkClients({ configuration, project }: Surroundings): Pr
     const installation = record?.servers.find(({ ip }) => ip === server.ip);
     const firewall = clientAccessOf(stack, server, await readFirewall(shell), installation?.api);
     const problems = installation ? firewall.problems(stack.access) : firewall.problemsOfNewNode(stack.access);
-    const findings = problems.map(({ problem, fix }) => fail(`clients ${server.host.address}`, problem, fix));
+    const findings = problems.map(({ problem, fix }) =>
+      onServer('clients', server.host.address, failure(problem, fix)),
+    );
     if (installation === undefined) return { findings, dependents: [] };
     const settings = await readSettings(shell, installation.configPaths, { env: {}, flags: [] });
     const installed = { shell, installation, settings, firewall };
@@ -33,7 +44,7 @@ export async function checkClients({ configuration, project }: Surroundings): Pr
   const examined = await Promise.all(
     stack.servers.map((server) =>
       HostShell.on(server.host, { project }, (shell) => examine(server, shell)).catch((error: unknown) => ({
-        findings: isAbsent(error) ? [] : [unchecked(`clients ${server.host.address}`, reasonOf(error))],
+        findings: isAbsent(error) ? [] : [onServer('clients', server.host.address, unchecked(reasonOf(error)))],
         dependents: [],
       })),
     ),
@@ -41,8 +52,8 @@ export async function checkClients({ configuration, project }: Surroundings): Pr
   const dependents = examined.flatMap((one) => one.dependents);
   return [
     ...examined.flatMap(({ findings }) => findings),
-    ...(typeof devices === 'string' ? [unchecked('audit devices', devices)] : []),
-    ...(record && dependents.length > 0 ? dependentFindings(stack.environment, record, merged(dependents)) : []),
+    ...(typeof devices === 'string' ? [{ ...unchecked(devices), label: 'audit devices' }] : []),
+    ...(record && dependents.length > 0 ? dependentFindings(record, merged(dependents)) : []),
   ];
 }
 
@@ -54,8 +65,8 @@ function stackOn(configuration: unknown): PlannedStack | undefined {
   }
 }
 
-function unchecked(check: string, reason: string): Finding {
-  return warn(check, `could not be checked: ${reason}`, 'Correct that, and run this command again.');
+function unchecked(reason: string): Finding {
+  return warning(`could not be checked: ${reason}`, 'Correct that, and run this command again.');
 }
 
 /** Undefined unless the nodes have taken a cluster over in place. Other checks report a store that cannot be read. */
@@ -74,10 +85,9 @@ function auditDevices(environment: Environment, spec: ClusterSpec): Promise<Read
   });
 }
 
-function dependentFindings(name: string, { allowedStops = [] }: InPlaceRecord, all: readonly Dependent[]): Finding[] {
+function dependentFindings({ allowedStops = [] }: InPlaceRecord, all: readonly Dependent[]): Finding[] {
+  const label = 'old installation';
   const stopped = all.filter((one) => stops(one) && !allowedStops.includes(one.id));
-  if (stopped.length === 0) return [ok('old installation', 'nothing that depended on it has stopped unconfirmed')];
-  return stopped.map(({ name: what, outcome, fix = '' }) =>
-    warn('old installation', visible(`${what} ${outcome}`), fix.replace('ENV', name)),
-  );
+  if (stopped.length === 0) return [{ ...ok('nothing that depended on it has stopped unconfirmed'), label }];
+  return stopped.map(({ name, outcome, fix = '' }) => ({ ...warning(visible(`${name} ${outcome}`), fix), label }));
 }

@@ -1,34 +1,33 @@
 import { expect, test, vi } from 'vitest';
-import { checkSupport } from '../../../../src/cli/doctor/support.js';
-import { shippedReleaseData } from '../../../../src/schema/index.js';
-import { NOW, vendors } from '../../../support/engine/acquire/vendors.js';
+import { judgeRelease } from '../../../../../src/operations/health/checks/project/engine-support.js';
+import { type EngineName, shippedReleaseData } from '../../../../../src/schema/index.js';
+import { NOW, vendors } from '../../../../support/engine/acquire/vendors.js';
 
 const DAY_MS = 86_400_000;
 
 const installed = vi.hoisted(() => ({ enginesDir: '' }));
-vi.mock('../../../../src/engine/acquire/lock/engines-dir.js', () => ({ knownEnginesDir: () => installed.enginesDir }));
+vi.mock('../../../../../src/engine/acquire/lock/engines-dir.js', () => ({
+  knownEnginesDir: () => installed.enginesDir,
+}));
 
 /** With a package whose lock has the key of the mirror. */
 async function doctor(variables: Record<string, string> = {}) {
   const all = await vendors();
   installed.enginesDir = all.options.enginesDir;
-  const check = (name: string, version: string, now: number) => {
-    const configuration = { resource: { quorate_cluster: { cluster: { engine: { name, version } } } } };
-    const env = { ...all.env, ...variables };
-    return checkSupport({ project: all.root, env, environment: 'prod', configuration }, now);
-  };
+  const check = (name: EngineName, version: string, now: number) =>
+    judgeRelease({ name, version }, { ...all.env, ...variables }, now);
   return { ...all, check };
 }
 
 test.each([
-  ['vault', '1.21.1', 'warn', 'Vault 1.21.1 gets no more fixes'],
-  ['openbao', '2.7.2', 'warn', 'OpenBao 2.7.2 has known vulnerabilities'],
+  ['vault', '1.21.1', 'warning', 'Vault 1.21.1 gets no more fixes'],
+  ['openbao', '2.7.2', 'warning', 'OpenBao 2.7.2 has known vulnerabilities'],
   ['openbao', '2.7.3', 'ok', 'OpenBao 2.7.3 gets fixes and has all security fixes'],
-] as const)('%s %s of the synthesised stack is checked', async (name, version, result, reason) => {
+] as const)('%s %s is checked', async (name, version, severity, reason) => {
   const { as_of } = shippedReleaseData()[name];
   const { check } = await doctor();
   expect(await check(name, version, Date.parse(as_of))).toMatchObject({
-    result,
+    severity,
     message: `${reason} (as of ${as_of})`,
   });
 });
@@ -36,17 +35,17 @@ test.each([
 test('the vendor is asked once a day, and what it said counts for 60 days without it', async () => {
   const { check, site } = await doctor();
   expect(await check('openbao', '90.1.0', NOW)).toMatchObject({
-    result: 'warn',
+    severity: 'warning',
     fix: 'Plan the upgrade to OpenBao 90.1.1.',
   });
   site.files.clear();
   expect((await check('openbao', '90.1.1', NOW)).message).toMatch(/\(as of 2090-06-01\)$/);
   expect(await check('openbao', '90.1.1', NOW + 60 * DAY_MS)).toMatchObject({
-    result: 'ok',
+    severity: 'ok',
     message: expect.stringContaining('(as of 2090-06-01; refreshing failed)'),
   });
   expect(await check('openbao', '90.1.1', NOW + 61 * DAY_MS)).toMatchObject({
-    result: 'warn',
+    severity: 'warning',
     message: expect.stringContaining('not known'),
     fix: 'Run `quorate engine news openbao`.',
   });

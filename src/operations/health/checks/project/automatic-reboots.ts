@@ -1,4 +1,5 @@
-import { type Finding, warn } from './finding.js';
+import { type Finding, server } from '../../finding.js';
+import { warning } from './problems.js';
 
 const DAY_MINUTES = 1_440;
 const APART_MINUTES = 30;
@@ -9,19 +10,16 @@ const APART_MINUTES = 30;
  * @param times by server: its `Automatic-Reboot-Time` and UTC offset; null where it does not reboot
  */
 export function automaticReboots(environment: string, times: ReadonlyMap<string, string | null>): Finding[] {
-  const rebooting = [...times].flatMap(([server, time]) => (time === null ? [] : { server, time }));
+  const rebooting = [...times].flatMap(([address, time]) => (time === null ? [] : { address, time }));
   const together = rebooting.filter((one) =>
     rebooting.some((other) => other !== one && mayCollide(one.time, other.time)),
   );
   if (together.length === 0) return [];
-  const servers = together.map(({ server, time }) => `${server} (${time.split(' ')[0]})`).join(', ');
-  return [
-    warn(
-      'automatic reboots',
-      `unattended-upgrades may reboot these servers at the same time: ${servers}`,
-      `Set Unattended-Upgrade::Automatic-Reboot to "false" in /etc/apt/apt.conf.d, and let \`quorate heal ${environment} --watch --reboot --window 02:00-05:00\` do it. Or set Automatic-Reboot-Time at least ${APART_MINUTES} minutes apart.`,
-    ),
-  ];
+  const servers = together.map(({ address, time }) => `${address} (${time.split(' ')[0]})`).join(', ');
+  const message = `unattended-upgrades may reboot these servers at the same time: ${servers}`;
+  const fix = `Set Unattended-Upgrade::Automatic-Reboot to "false" in /etc/apt/apt.conf.d, and let \`quorate heal ${environment} --watch --reboot --window 02:00-05:00\` do it. Or set Automatic-Reboot-Time at least ${APART_MINUTES} minutes apart.`;
+  const subject = server(...together.map(({ address }) => address));
+  return [{ ...warning(message, fix, subject), label: 'automatic reboots' }];
 }
 
 function mayCollide(one: string, other: string): boolean {

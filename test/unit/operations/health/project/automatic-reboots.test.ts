@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { automaticReboots } from '../../../../src/cli/doctor/automatic-reboots.js';
+import { automaticReboots } from '../../../../../src/operations/health/checks/project/automatic-reboots.js';
 
 test.each([
   ['now +0000', null, 0],
