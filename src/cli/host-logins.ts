@@ -1,11 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { hasTerminal } from '../lib/index.js';
-import { hostsIn, outsideHostsIn } from '../platforms/index.js';
 import type { HostsSite } from '../schema/index.js';
 import type { SynthesisedStack } from '../terraform/synthesis.js';
-
-export { hostsIn, outsideHostsIn, serversIn } from '../platforms/index.js';
 
 const withMachines = z.object({
   resource: z.object({ quorate_hosted_machine: z.object({ machines: z.object({ environment: z.string() }) }) }),
@@ -15,6 +12,7 @@ const withMachines = z.object({
 export async function logInToHosts({ configurationFile }: SynthesisedStack, cwd: string): Promise<void> {
   if (!hasTerminal() || !configurationFile.endsWith('.json')) return;
   const configuration: unknown = JSON.parse(await readFile(configurationFile, 'utf8'));
+  const { hostsIn, outsideHostsIn } = await import('../platforms/index.js');
   const hosts = hostsIn(configuration);
   if (hosts.length === 0) return;
   const { HostShell } = await import('../drivers/index.js');

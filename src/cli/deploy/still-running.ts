@@ -5,10 +5,10 @@ import { readSpec } from '../../cluster/index.js';
 import { type Environment, environmentOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { assertNoMachinesAt, assertNotRunning, endpointOf } from '../../operations/deploy/existing-cluster.js';
-import { isRemote } from '../../platforms/index.js';
+import { hostsIn, isRemote } from '../../platforms/index.js';
 import { environmentName, hasCode, onCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { hasStacks, synthesise } from '../../terraform/synthesis.js';
-import { hostsIn, logInToHosts } from '../host-logins.js';
+import { logInToHosts } from '../host-logins.js';
 
 const site = z.object({ type: z.string(), region: z.string().optional() });
 const remoteStack = z.object({ resource: z.object({ quorate_operator: z.object({ operator: z.object({ site }) }) }) });
