@@ -233,7 +233,7 @@ async function setUpProduction(): Promise<void> {
   writeFileSync(join(project, 'cdktf.json'), '{}');
   const context = { environment: openEnvironment(project, 'prod'), signal, progress, warn: progress };
   const backup = backupServer(context, partial({ host: HOST, credentials_id: 'backup' }));
-  const options = { webhook_id: null, heartbeat_id: null, copies: IP, drill_days: 7 };
+  const options = { webhook_id: null, heartbeat_id: null, reboot_window: null, copies: IP, drill_days: 7 };
   const service = partial({ environment: 'prod', host: HOST, servers: [{ address: IP, ip: IP }], ...options });
   for (const name of ['programFiles', 'imageFiles'] as const)
     vi.spyOn(programs, name).mockResolvedValue([textFile('a', '')]);
