@@ -110,6 +110,9 @@ test('no secret is in state, plan, synthesised files, logs, journal, reports or 
 
 test('no secret is in the output of any command', () => {
   expect(outcomes.length).toBeGreaterThan(8);
+  // A command that fails has not printed what it usually does. `doctor` judges this host, and the share was wrong.
+  for (const [name, { exitCode, text }] of outcomes.filter(([name]) => !/doctor|unseal/.test(name)))
+    expect(exitCode, `${name}: ${text}`).toBe(0);
   expect(
     leaks(
       secrets,

@@ -11,7 +11,7 @@ import { until } from '../../support/until.js';
 const json = (outcome: Outcome): unknown => JSON.parse(outcome.stdout);
 
 /** Snapshots on a schedule of a few seconds. */
-export function schedule({ lab, access, put, get }: SharedLab): void {
+export function schedule({ lab, access, put, get, succeeds }: SharedLab): void {
   const quorate = (...args: string[]) => lab.quorate(args);
 
   describe('snapshots on schedule', () => {
@@ -32,7 +32,7 @@ export function schedule({ lab, access, put, get }: SharedLab): void {
     test('are taken by the leader, also after leadership moved, and only the newest of an hour is kept', async () => {
       const before = (await lab.status()).leader ?? '';
       await takenBy(before);
-      await quorate('node', 'step-down', lab.environment);
+      await succeeds('node step-down');
       const after = (await lab.status()).leader ?? '';
       expect(after).not.toBe(before);
       await takenBy(after);

@@ -11,7 +11,7 @@ import type { SharedLab } from '../../support/labs/shared-lab.js';
 const json = (outcome: Outcome): unknown => JSON.parse(outcome.stdout);
 
 /** A snapshot is restored into the running cluster. */
-export function restore({ lab, access, admin, put, get }: SharedLab): void {
+export function restore({ lab, access, admin, put, get, succeeds }: SharedLab): void {
   const quorate = (...args: string[]) => lab.quorate(args);
 
   async function takeSnapshot(): Promise<{ id: string; index: number; cluster_id: string }> {
@@ -31,7 +31,7 @@ export function restore({ lab, access, admin, put, get }: SharedLab): void {
       await put('later', 'written after the snapshot');
       await (await admin()).remove(`${MOUNT}/metadata/kept`);
       // Restore under another leader than at the time of the snapshot: standbys must not look for the old one.
-      await quorate('node', 'step-down', lab.environment);
+      await succeeds('node step-down');
       const plan = await quorate('restore', lab.environment, '--snapshot', first.id, '--plan');
       expect(plan.text).toMatch(/\d+ log entries of the last \d+ s are not in the snapshot/);
       expect(await get('changed')).toBe('after');
