@@ -143,7 +143,7 @@ describe.runIf(HAS_POSTGRES && PROMETHEUS !== undefined).each(ENGINES)('while al
     await admin.write(rule, { mfa_method_ids: [data?.['method_id']], auth_method_types: ['cert'] });
     const text = expect.stringMatching(/login\s+enforcement\s+everybody/);
     expect(await problems()).toEqual([text]);
-    expect(await run('step-down')).toMatchObject({ exitCode: 1, text });
+    expect(await run('node', 'step-down')).toMatchObject({ exitCode: 1, text });
     expect(await run('status')).toMatchObject({ exitCode: 1, text });
     const { store } = access.environment;
     const spec = JSON.parse(new TextDecoder().decode((await store.get('cluster/spec'))?.body));
