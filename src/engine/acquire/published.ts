@@ -7,7 +7,7 @@ import { privateCaFix } from '../../lib/index.js';
 import { type EngineName, FINAL_VERSION, QuorateError, reasonOf } from '../../schema/index.js';
 import { asQuorateError, isNotFound } from './failures.js';
 import type { AcquireOptions } from './options.js';
-import { onMirror, openDownload } from './sources/http.js';
+import { onMirror, openDownload, RateLimited } from './sources/http.js';
 
 type Options = Pick<AcquireOptions, 'env' | 'mirror' | 'signal'>;
 
@@ -111,7 +111,7 @@ function mirrored(
 
 /** Whether a site has refused a request because of its rate limit. */
 export function isRateLimited(error: unknown): boolean {
-  return / answered (403 \(rate limit\)|429)$/.test(reasonOf(error));
+  return error instanceof RateLimited || (error instanceof Error && isRateLimited(error.cause));
 }
 
 /** A token goes only to the API that has issued it: in a job, that may be a GitHub Enterprise Server. */

@@ -51,6 +51,9 @@ export async function downloadBytes(url: string, options: DownloadOptions, most 
   }
 }
 
+/** The site has refused a request because of its rate limit. */
+export class RateLimited extends SourceUnavailable {}
+
 function refused(url: string, { statusCode, headers }: IncomingMessage): SourceUnavailable {
   // GitHub also answers 403 at its limits, but so does a firewall that blocks the site.
   const isLimit = statusCode === 403 && (headers['x-ratelimit-remaining'] === '0' || 'retry-after' in headers);
@@ -62,7 +65,8 @@ function refused(url: string, { statusCode, headers }: IncomingMessage): SourceU
       'The site has no such file. If it is a mirror, add the file to it.',
     );
   }
-  return new SourceUnavailable(
+  const Failure = isLimit || statusCode === 429 ? RateLimited : SourceUnavailable;
+  return new Failure(
     'QRT-ENGINE-OFFLINE',
     answer,
     'Try again later, check HTTPS_PROXY, or point QUORATE_ENGINE_MIRROR at a site that has this file.',
