@@ -16,8 +16,7 @@ import { MixedCluster } from '../operations/adopt/mixed-cluster.js';
 import { QuorateError, reasonOf, seconds } from '../schema/index.js';
 import { adoptInPlace, firstAnswering, type InPlaceOptions, leaveInPlace, readStack } from './adopt/in-place.js';
 import { giveShare } from './adopt/secrets.js';
-import { type DayTwoCommand, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
-import { EXIT, runCommand, runOrFail } from './exit.js';
+import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { rootRevocationRecipe } from './keys/recipes.js';
 import { foreignAddress } from './server-address.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
@@ -95,20 +94,15 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
     const ways = [snapshot !== undefined, join !== undefined, takeOver, leave, inPlace, share !== undefined].filter(
       Boolean,
     ).length;
-    if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined))
-      return await runCommand(io, EXIT.failed, async () => {
-        throw incomplete();
-      });
+    if (name === undefined || ways !== 1 || (exportShares !== undefined && snapshot === undefined)) throw incomplete();
     if (
       (options.lost.length > 0 && !inPlace && !leave && share === undefined) ||
       (options.allowStop.length > 0 && !inPlace)
     )
-      return await runOrFail(io, () => Promise.reject(onlyForServers()));
-    if (inPlace) return await runOrFail(io, () => adoptInPlace(io, input, name, options));
+      throw onlyForServers();
+    if (inPlace) return await adoptInPlace(io, input, name, options);
     if (share !== undefined)
-      return await runOrFail(io, async () =>
-        giveShare(io, input, firstAnswering(await readStack(io, name), options.lost), share),
-      );
+      return await giveShare(io, input, firstAnswering(await readStack(io, name), options.lost), share);
     if (snapshot === undefined) return await live(io, input, name, options);
     const file = resolve(io.cwd, snapshot);
     if (exportShares !== undefined) return await exportArchived(io, name, file, exportShares, options);
@@ -124,14 +118,19 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
   });
 }
 
-function exportArchived(io: CommandIO, name: string, file: string, to: string, { plan, json }: Options): Promise<void> {
-  return runOnDeployed(io, name, async ({ environment, spec }) => {
-    const shares = await archivedShares(environment, spec, file);
-    io.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
-    const files = plan ? [] : await writeShares(resolve(io.cwd, to), 'share', shares);
-    const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
-    io.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
-  });
+async function exportArchived(
+  io: CommandIO,
+  name: string,
+  file: string,
+  to: string,
+  { plan, json }: Options,
+): Promise<void> {
+  const { environment, spec } = await deployed(io.cwd, name);
+  const shares = await archivedShares(environment, spec, file);
+  io.note(`${shares.threshold} of these ${shares.shares} shares of cluster ${shares.cluster_id} are needed`);
+  const files = plan ? [] : await writeShares(resolve(io.cwd, to), 'share', shares);
+  const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
+  io.print(json ? JSON.stringify(files, null, 2) : lines.join('\n'));
 }
 
 function incomplete(): QuorateError {
@@ -227,25 +226,23 @@ function noAuthority(what: string): QuorateError {
   );
 }
 
-function inspect(
+async function inspect(
   io: CommandIO,
   from: string,
   { caFile = io.env['VAULT_CACERT'], json, allowHttp }: Options,
 ): Promise<void> {
-  return runOrFail(io, async () => {
-    const token = io.env['VAULT_TOKEN'] || io.env['BAO_TOKEN'];
-    assertToken(token, 'Give a token that may read sys/mounts, sys/auth, sys/audit and policies.');
-    const isPlain = from.startsWith('http://') && URL.canParse(from);
-    const address = isPlain ? foreignAddress(new URL(from).origin, allowHttp, 'QRT-ADOPT') : addressOf(from, '--from');
-    const tls = caFile ? { ca: textOf(readFileSync(resolve(io.cwd, caFile)), caFile) } : {};
-    const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
-    try {
-      const observed = await inspectExternal(engine);
-      io.print(json ? JSON.stringify(observed, null, 2) : renderInspection(from, observed));
-    } finally {
-      await engine.close();
-    }
-  });
+  const token = io.env['VAULT_TOKEN'] || io.env['BAO_TOKEN'];
+  assertToken(token, 'Give a token that may read sys/mounts, sys/auth, sys/audit and policies.');
+  const isPlain = from.startsWith('http://') && URL.canParse(from);
+  const address = isPlain ? foreignAddress(new URL(from).origin, allowHttp, 'QRT-ADOPT') : addressOf(from, '--from');
+  const tls = caFile ? { ca: textOf(readFileSync(resolve(io.cwd, caFile)), caFile) } : {};
+  const engine = new EngineClient({ address, tls, token: () => token, allowHttp: true });
+  try {
+    const observed = await inspectExternal(engine);
+    io.print(json ? JSON.stringify(observed, null, 2) : renderInspection(from, observed));
+  } finally {
+    await engine.close();
+  }
 }
 
 /** The report of `adopt --plan`: what the cluster has, what to do before the move, and how to move it. */

@@ -6,7 +6,7 @@ import { renewNamesCertificate } from '../operations/certificates/names-certific
 import { renewCertificatesJob } from '../operations/certificates/renew.js';
 import { type Rollover, readRollover, rolloverJob } from '../operations/certificates/rollover.js';
 import { paintFor } from '../schema/index.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { asDayTwo, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
@@ -24,35 +24,33 @@ function statusCommand(io: CommandIO): Command {
   const command = environmentCommand('status')
     .description('show when the certificate of each node and each CA expires, and the state of a rollover of the CAs')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(io, name, async ({ environment }) => {
-        const { spec, observation } = (await observeCluster(environment)) ?? {};
-        const nodes = observation?.nodes ?? [];
-        const rollover = (await readRollover(environment.store)) ?? null;
-        const all = nodes.map(({ machine, status }) => ({ node: machine.id, ...(status?.certificate ?? NONE) }));
-        const servers = nodes.flatMap(({ machine, status }) =>
-          status?.server_certificate ? { node: machine.id, ...(status.names_certificate ?? NONE) } : [],
-        );
-        const ofServers = servers.map((one) => ({ ...one, node: `server of ${one.node}` }));
-        const named =
-          servers.length > 0 ? null : nodes.map(({ status }) => status?.names_certificate).find((one) => one);
-        const shownToo = named ? [{ node: spec?.names?.[0] ?? '', ...named }] : ofServers;
-        const { server, client } = await environment.signer.authorities();
-        const authorities = [...server.map(endOf('nodes')), ...client.map(endOf('operators'))];
-        const issuers = authorities.map(({ of, ...end }) => ({ node: `CA of ${of}`, ...end }));
-        const rows = [...all, ...shownToo, ...issuers].map(({ node, serial, not_after }) => [
-          node,
-          serial ?? '-',
-          not_after ?? '-',
-          left(not_after),
-        ]);
-        const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(io.interactive, io.env));
-        const text = [...shown, ...(rollover === null ? [] : [phase(name, rollover)])].join('\n');
-        io.print(
-          json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, servers, authorities }, null, 2) : text,
-        );
-      }),
-    );
+    .action(async (name: string, { json }: { json: boolean }) => {
+      const { environment } = await deployed(io.cwd, name);
+      const { spec, observation } = (await observeCluster(environment)) ?? {};
+      const nodes = observation?.nodes ?? [];
+      const rollover = (await readRollover(environment.store)) ?? null;
+      const all = nodes.map(({ machine, status }) => ({ node: machine.id, ...(status?.certificate ?? NONE) }));
+      const servers = nodes.flatMap(({ machine, status }) =>
+        status?.server_certificate ? { node: machine.id, ...(status.names_certificate ?? NONE) } : [],
+      );
+      const ofServers = servers.map((one) => ({ ...one, node: `server of ${one.node}` }));
+      const named = servers.length > 0 ? null : nodes.map(({ status }) => status?.names_certificate).find((one) => one);
+      const shownToo = named ? [{ node: spec?.names?.[0] ?? '', ...named }] : ofServers;
+      const { server, client } = await environment.signer.authorities();
+      const authorities = [...server.map(endOf('nodes')), ...client.map(endOf('operators'))];
+      const issuers = authorities.map(({ of, ...end }) => ({ node: `CA of ${of}`, ...end }));
+      const rows = [...all, ...shownToo, ...issuers].map(({ node, serial, not_after }) => [
+        node,
+        serial ?? '-',
+        not_after ?? '-',
+        left(not_after),
+      ]);
+      const shown = table(['NODE', 'SERIAL', 'VALID UNTIL', 'LEFT'], rows, paintFor(io.interactive, io.env));
+      const text = [...shown, ...(rollover === null ? [] : [phase(name, rollover)])].join('\n');
+      io.print(
+        json ? JSON.stringify({ rollover, nodes: all, names: named ?? null, servers, authorities }, null, 2) : text,
+      );
+    });
   return withExitCodes(command, { 0: 'shown', 1: 'failed' });
 }
 
@@ -83,16 +81,14 @@ function rolloverCommand(io: CommandIO): Command {
       'replace the CAs in two runs: the first makes all nodes trust the new ones as well, the second renews all certificates and removes the old ones. An interrupted run can be repeated',
     )
     .summary('replace the CAs, in two runs');
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'certs-rollover',
-      prepare: rolloverJob,
-      render: ({ state }) =>
-        state === 'done'
-          ? `only the new CAs are trusted; give clients on other hosts the CA file that \`quorate env ${name}\` prints`
-          : `both CAs are trusted: give clients on other hosts the CA file that \`quorate env ${name}\` prints, then run \`quorate certs rollover ${name}\` again`,
-    }),
-  );
+  return asDayTwo(io, command, (name: string) => ({
+    kind: 'certs-rollover',
+    prepare: rolloverJob,
+    render: ({ state }) =>
+      state === 'done'
+        ? `only the new CAs are trusted; give clients on other hosts the CA file that \`quorate env ${name}\` prints`
+        : `both CAs are trusted: give clients on other hosts the CA file that \`quorate env ${name}\` prints, then run \`quorate certs rollover ${name}\` again`,
+  }));
 }
 
 /** Says which phase an unfinished rollover of the CAs is in, and how to continue it. */

@@ -4,7 +4,7 @@ import { type CommandIO, processIO } from '../lib/index.js';
 import { type CompactionReport, planCompaction, size } from '../operations/compact/compact.js';
 import { paintFor } from '../schema/index.js';
 import { type DayTwoOptions, dayTwoOptions, renderSteps } from './day-two.js';
-import { EXIT, environmentCommand, runCommand } from './exit.js';
+import { environmentCommand } from './exit.js';
 import { table } from './render/table.js';
 
 interface Options extends DayTwoOptions {
@@ -26,12 +26,10 @@ export function compactCommand(io: CommandIO = processIO): Command {
     .option('--all', 'also replace nodes that would free little or nothing', false);
   return dayTwoOptions(command)
     .addHelpText('after', HELP)
-    .action((name: string, options: Options) =>
-      runCommand(io, EXIT.failed, async () => await compact(io, environmentOf(io.cwd, name), options)),
-    );
+    .action((name: string, options: Options) => compact(io, environmentOf(io.cwd, name), options));
 }
 
-async function compact(io: CommandIO, environment: Environment, { all, plan, json }: Options): Promise<number> {
+async function compact(io: CommandIO, environment: Environment, { all, plan, json }: Options): Promise<void> {
   const { steps, whyNothing, run } = await planCompaction(environment, all);
   if (plan) {
     const text = steps.length > 0 ? renderSteps(steps) : whyNothing;
@@ -40,7 +38,6 @@ async function compact(io: CommandIO, environment: Environment, { all, plan, jso
     const report = await run(io);
     io.print(json ? JSON.stringify(report, null, 2) : render(report, whyNothing, io));
   }
-  return EXIT.done;
 }
 
 function render({ result, nodes }: CompactionReport, whyNot: string, { interactive, env }: CommandIO): string {

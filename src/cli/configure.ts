@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { configureJob } from '../operations/settings/configure.js';
 import { QuorateError } from '../schema/index.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { asDayTwo, type DayTwoOptions } from './day-two.js';
 import { environmentCommand } from './exit.js';
 import { ownInput, type ShareInput, secretLine } from './unseal/read-share.js';
 
@@ -17,14 +17,12 @@ export function configureCommand(io: CommandIO = processIO, input: ShareInput = 
       "reset audit devices, policies and auth methods to those of the last deploy, as a deploy does. With --root this works even if Quorate's own logins are gone",
     )
     .option('--root', 'read a root token from standard input; it is revoked at the end', false);
-  return dayTwoOptions(command).action((name: string, { root, ...options }: ConfigureOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'configure',
-      prepare: async () => configureJob(root && !options.plan ? await readRootToken(input) : null),
-      render: ({ mended }) =>
-        mended.length === 0 ? 'nothing differed' : mended.map((one) => `corrected: ${one}`).join('\n'),
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, { root, ...options }: ConfigureOptions) => ({
+    kind: 'configure',
+    prepare: async () => configureJob(root && !options.plan ? await readRootToken(input) : null),
+    render: ({ mended }) =>
+      mended.length === 0 ? 'nothing differed' : mended.map((one) => `corrected: ${one}`).join('\n'),
+  }));
 }
 
 /** Reads a root token from standard input and never prints it. @throws QuorateError `QRT-NO-TOKEN` */

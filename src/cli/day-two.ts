@@ -4,7 +4,7 @@ import { assertOwnStore, type Environment, environmentOf, notDeployed } from '..
 import { type CommandIO, interruptible } from '../lib/index.js';
 import type { Preparation } from '../operations/job/job.js';
 import { type ForeseenStep, foresee, runOperation } from '../operations/job/run.js';
-import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
+import { withExitCodes } from './exit.js';
 
 /** Options of every command that changes a running cluster. */
 export interface DayTwoOptions {
@@ -35,33 +35,45 @@ export function dayTwoOptions(command: Command): Command {
 }
 
 /**
+ * Gives a command whose first argument is an environment those options, and {@link runDayTwo} as its action.
+ *
+ * @param describe receives the command's arguments and options
+ */
+export function asDayTwo<Rest extends unknown[], R>(
+  io: CommandIO,
+  command: Command,
+  describe: (name: string, ...rest: Rest) => DayTwoCommand<R>,
+): Command {
+  return dayTwoOptions(command).action((name: string, ...rest: Rest) =>
+    runDayTwo(io, name, command.opts(), describe(name, ...rest)),
+  );
+}
+
+/**
  * Runs such a command: takes the lock, reports each step as it begins, and writes the steps to the journal.
  * With `--plan` it only shows the steps.
  */
-export function runDayTwo<R>(
+export async function runDayTwo<R>(
   io: CommandIO,
   name: string,
   { plan, json }: DayTwoOptions,
   { kind, prepare, onResult, render, failure, alwaysReports }: DayTwoCommand<R>,
 ): Promise<void> {
-  return runCommand(io, EXIT.failed, async () => {
-    const { environment, spec } = await deployed(io.cwd, name);
-    const preparation = await prepare(environment, spec);
-    await interruptible(async (signal) => {
-      const progress = json && !alwaysReports ? () => undefined : io.note;
-      if (plan) {
-        const steps = await foresee(environment, spec, kind, preparation, signal, progress);
-        io.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));
-        return;
-      }
-      const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
-      await onResult?.(result, environment);
-      io.print(json ? JSON.stringify(result, null, 2) : render(result));
-    });
-    const error = failure?.();
-    if (error) throw error;
-    return EXIT.done;
+  const { environment, spec } = await deployed(io.cwd, name);
+  const preparation = await prepare(environment, spec);
+  await interruptible(async (signal) => {
+    const progress = json && !alwaysReports ? () => undefined : io.note;
+    if (plan) {
+      const steps = await foresee(environment, spec, kind, preparation, signal, progress);
+      io.print(json ? JSON.stringify({ environment: name, kind, steps }, null, 2) : renderSteps(steps));
+      return;
+    }
+    const result = await runOperation(environment, spec, kind, preparation, { signal, progress });
+    await onResult?.(result, environment);
+    io.print(json ? JSON.stringify(result, null, 2) : render(result));
   });
+  const error = failure?.();
+  if (error) throw error;
 }
 
 export function renderSteps(steps: readonly ForeseenStep[]): string {
@@ -85,13 +97,4 @@ export async function deployed(
   const spec = await readSpec(environment.store);
   if (!spec) throw notDeployed(environment);
   return { environment, spec };
-}
-
-type Deployed = Awaited<ReturnType<typeof deployed>>;
-
-/** Runs a command on a deployed environment, without its lock. The exit code is 0, or 1 if it throws. */
-export function runOnDeployed(io: CommandIO, name: string, run: (opened: Deployed) => Promise<void>): Promise<void> {
-  return runOrFail(io, async () => {
-    await run(await deployed(io.cwd, name));
-  });
 }

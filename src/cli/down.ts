@@ -20,41 +20,37 @@ import { terraformBinary } from '../terraform/run.js';
 import { stackDir } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { assertNotDeployedElsewhere } from './deploy/still-running.js';
-import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 
 /** `quorate down ENV`: removes a local environment completely, even if Terraform does not know all of it. */
 export function downCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('down')
     .option('--force', 'even if deletion protection is on or an operation is running', false)
     .option('--yes', 'do not ask at a terminal; without a terminal it never asks', false)
-    .action((name: string, { force, yes }: { force: boolean; yes: boolean }) =>
-      runOrFail(io, async () => {
-        const environment = environmentOf(io.cwd, name);
-        await assertOwnStore(environment);
-        if (!force) await refuseDuringOperation(environment);
-        const parts = await inventory(environment);
-        const what = parts.join(', ');
-        const isKnown = await hasCluster(environment);
-        if (!isKnown && !force) await assertNotDeployedElsewhere(io, environment);
-        if (io.interactive && process.stdin.isTTY && !io.env['CI'] && !force && !yes && parts.length > 0) {
-          io.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
-          await confirm(io, name, `removing ${name}`);
-          // A deploy may have begun while the question was open.
-          await refuseDuringOperation(environment);
-        }
-        await takeDown(environment, force, io.note);
-        const left = sharedStateOf(environment.name, environment.paths)
-          ? null
-          : removeState(findProjectDir(io.cwd), environment.name);
-        if (left !== null) io.note(left);
-        if (parts.length === 0) io.note(`${name}: there is nothing here`);
-        else if (isKnown || parts.some((part) => part !== DIRECTORY)) io.note(`${name} is gone: ${what}`);
-        else
-          io.note(
-            `${name} has no cluster in this project: only ${relative(io.cwd, environment.paths.home)} was removed`,
-          );
-      }),
-    );
+    .action(async (name: string, { force, yes }: { force: boolean; yes: boolean }) => {
+      const environment = environmentOf(io.cwd, name);
+      await assertOwnStore(environment);
+      if (!force) await refuseDuringOperation(environment);
+      const parts = await inventory(environment);
+      const what = parts.join(', ');
+      const isKnown = await hasCluster(environment);
+      if (!isKnown && !force) await assertNotDeployedElsewhere(io, environment);
+      if (io.interactive && process.stdin.isTTY && !io.env['CI'] && !force && !yes && parts.length > 0) {
+        io.note(`This deletes ${name} and its snapshots on this host: ${what}.`);
+        await confirm(io, name, `removing ${name}`);
+        // A deploy may have begun while the question was open.
+        await refuseDuringOperation(environment);
+      }
+      await takeDown(environment, force, io.note);
+      const left = sharedStateOf(environment.name, environment.paths)
+        ? null
+        : removeState(findProjectDir(io.cwd), environment.name);
+      if (left !== null) io.note(left);
+      if (parts.length === 0) io.note(`${name}: there is nothing here`);
+      else if (isKnown || parts.some((part) => part !== DIRECTORY)) io.note(`${name} is gone: ${what}`);
+      else
+        io.note(`${name} has no cluster in this project: only ${relative(io.cwd, environment.paths.home)} was removed`);
+    });
   return withExitCodes(command, { 0: 'removed, or did not exist', 1: 'refused or failed; run it again' });
 }
 

@@ -6,7 +6,7 @@ import { drillTools } from '../operations/drills/faults.js';
 import { restoreDrillJob } from '../operations/drills/restore.js';
 import type { RestoreDrill } from '../operations/drills/restore-record.js';
 import { seconds } from '../schema/index.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { asDayTwo, type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
 import { environmentCommand } from './exit.js';
 import { renderWrites } from './render/writes.js';
 
@@ -83,13 +83,11 @@ function restoreDrillCommand(io: CommandIO): Command {
     .description('restore the newest snapshot into an isolated copy, check that all data is there, and remove the copy')
     .summary('verify that the newest snapshot can be restored')
     .option('--from-copy', 'read the snapshot from its copy outside the cluster', false);
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions & { readonly fromCopy: boolean }) =>
-    runDayTwo(io, name, options, {
-      kind: 'drill-restore',
-      prepare: (environment) => restoreDrillJob(environment, { fromCopy: options.fromCopy }),
-      render: renderDrill,
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, options: DayTwoOptions & { readonly fromCopy: boolean }) => ({
+    kind: 'drill-restore',
+    prepare: (environment) => restoreDrillJob(environment, { fromCopy: options.fromCopy }),
+    render: renderDrill,
+  }));
 }
 
 function renderDrill({ snapshot, mounts, policies, applied_index, fence, phases }: RestoreDrill): string {

@@ -28,7 +28,7 @@ import {
   type ForMachines,
   importCommand,
 } from './engine/transfer.js';
-import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 
 /**
  * `quorate engine list | news | add | fetch | verify | export | import`.
@@ -51,12 +51,10 @@ function listCommand({ print = processIO.print, note = processIO.note, ...option
   const command = new Command('list')
     .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
-    .action(({ json }: { json: boolean }) =>
-      runOrFail({ note }, async () => {
-        const engines = await listEngines(options);
-        print(json ? JSON.stringify(engines, null, 2) : renderListed(engines));
-      }),
-    );
+    .action(async ({ json }: { json: boolean }) => {
+      const engines = await listEngines(options);
+      print(json ? JSON.stringify(engines, null, 2) : renderListed(engines));
+    });
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
@@ -68,16 +66,14 @@ function addCommand({ print = processIO.print, note = processIO.note, ...options
     .argument('<releases...>', 'for example openbao@2.7.3 or kms-aws@v0.1.1')
     .option('--json', 'print a JSON object for each, and no progress', false)
     .addOption(architectureOption())
-    .action((names: readonly string[], { json, architecture }: ForMachines & { json: boolean }) =>
-      runOrFail({ note }, async () => {
-        for (const name of names) if (!parsePlugin(name)) parseRelease(name);
-        for (const name of names) {
-          const { lock, ...added } = await add(name, { ...options, architecture }, json ? undefined : note);
-          const what = added.changed ? `is now in ${lock}: commit it` : 'is already locked';
-          print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
-        }
-      }),
-    );
+    .action(async (names: readonly string[], { json, architecture }: ForMachines & { json: boolean }) => {
+      for (const name of names) if (!parsePlugin(name)) parseRelease(name);
+      for (const name of names) {
+        const { lock, ...added } = await add(name, { ...options, architecture }, json ? undefined : note);
+        const what = added.changed ? `is now in ${lock}: commit it` : 'is already locked';
+        print(json ? JSON.stringify(added, null, 2) : `${name} ${what}\n${added.path}`);
+      }
+    });
   return withExitCodes(command, { 0: 'recorded, or already recorded', 1: 'failed; that release is not recorded' });
 }
 
@@ -100,18 +96,15 @@ function fetchCommand({ note = processIO.note, ...options }: EngineCommandContex
     .description('download or build locked releases into the cache, so that a deploy does not wait for them')
     .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
     .addOption(architectureOption())
-    .action((texts: readonly string[], { architecture }: ForMachines) =>
-      runOrFail({ note }, async () => {
-        const names =
-          texts.length > 0 ? texts : (await lockedFor(platformFor(architecture), options)).map(releaseNameOf);
-        for (const release of names.map(parseRelease)) {
-          const onProgress = (event: AcquireEvent) => note(`${releaseName(release)}: ${describeProgress(event)}`);
-          await interruptible((signal) =>
-            acquireEngine(release, { ...options, policy: 'lab', architecture, signal, onProgress }),
-          );
-        }
-      }),
-    );
+    .action(async (texts: readonly string[], { architecture }: ForMachines) => {
+      const names = texts.length > 0 ? texts : (await lockedFor(platformFor(architecture), options)).map(releaseNameOf);
+      for (const release of names.map(parseRelease)) {
+        const onProgress = (event: AcquireEvent) => note(`${releaseName(release)}: ${describeProgress(event)}`);
+        await interruptible((signal) =>
+          acquireEngine(release, { ...options, policy: 'lab', architecture, signal, onProgress }),
+        );
+      }
+    });
   return withExitCodes(command, { 0: 'they are in the cache', 1: 'at least one is not available' });
 }
 

@@ -4,7 +4,7 @@ import { type Environment, namedEntryOf, publishAuthorities } from '../environme
 import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
 import { type EngineName, PORTS } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { type Cluster, exportedTokens, NO_TOKEN, recordedOrigin, tokenInFile } from './login/token-origin.js';
 
 interface EnvOptions {
@@ -18,23 +18,20 @@ export function envCommand(io: CommandIO = processIO): Command {
     .addOption(new Option('--shell <shell>', 'syntax of this shell').choices(SHELLS).default('sh'))
     .option('--unset', 'print the commands that unset them', false)
     .addHelpText('after', '\nUse: eval "$(quorate env lab)", in fish: quorate env lab --shell fish | source')
-    .action((name: string, options: EnvOptions) =>
-      runCommand(io, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(io.cwd, name);
-        const at = await clientEntry(environment, spec);
-        if (options.unset) {
-          const variables = clientVariables(clientOf(io, spec), at, '');
-          io.print(renderUnset([...Object.keys(variables), ...placeholderIn(io)], options.shell));
-          return EXIT.done;
-        }
-        const file = await publishAuthorities(environment);
-        const { unset, set } = await withholding(io, { environment, spec });
-        if (unset.length > 0) io.print(renderUnset(unset, options.shell));
-        io.print(renderExports({ ...clientVariables(clientOf(io, spec), at, file), ...set }, options.shell));
-        if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
-        return EXIT.done;
-      }),
-    );
+    .action(async (name: string, options: EnvOptions) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const at = await clientEntry(environment, spec);
+      if (options.unset) {
+        const variables = clientVariables(clientOf(io, spec), at, '');
+        io.print(renderUnset([...Object.keys(variables), ...placeholderIn(io)], options.shell));
+        return;
+      }
+      const file = await publishAuthorities(environment);
+      const { unset, set } = await withholding(io, { environment, spec });
+      if (unset.length > 0) io.print(renderUnset(unset, options.shell));
+      io.print(renderExports({ ...clientVariables(clientOf(io, spec), at, file), ...set }, options.shell));
+      if (io.interactive) io.note(`to use it: eval "$(quorate env ${name})"`);
+    });
   return withExitCodes(command, { 0: 'printed', 1: 'not deployed, or its CAs cannot be read' });
 }
 

@@ -9,7 +9,7 @@ import { evidencePage } from '../operations/evidence/page.js';
 import { evidenceSigner } from '../operations/evidence/sign.js';
 import { maskShapes, paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { verifyCommand } from './evidence-verify.js';
-import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const HELP = `
@@ -37,32 +37,30 @@ export function evidenceCommand(io: CommandIO = processIO): Command {
     .option('--out <dir>', 'directory for the signed page and its data')
     .option('--json', 'print the data as JSON', false)
     .addHelpText('after', HELP)
-    .action((name: string, { year, out, json }: Options, command: Command) => {
+    .action(async (name: string, { year, out, json }: Options, command: Command) => {
       if (year === undefined) command.error("error: required option '--year <year>' not specified");
-      return runOrFail(io, async () => {
-        const environment = environmentOf(io.cwd, name);
-        const collected = await collectEvidence(environment, year);
-        if (collected === undefined) throw notDeployed(environment);
-        const evidence = withoutSecrets(collected);
-        if (out !== undefined) {
-          const { certificate, authority, fingerprint, sign } = await evidenceSigner(environment);
-          const base = `evidence-${name}-${year}`;
-          const signed = {
-            [`${base}.html`]: evidencePage(evidence, fingerprint),
-            [`${base}.json`]: `${JSON.stringify(evidence, null, 2)}\n`,
-          };
-          const signatures = Object.entries(signed).map(([file, text]) => [`${file}.sig`, sign(text)] as const);
-          const dir = resolve(io.cwd, out);
-          write(dir, {
-            ...signed,
-            ...Object.fromEntries(signatures),
-            'signer.pem': certificate,
-            'authority.pem': authority,
-          });
-          io.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(io.cwd, dir) || '.'}`);
-        }
-        io.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, io));
-      });
+      const environment = environmentOf(io.cwd, name);
+      const collected = await collectEvidence(environment, year);
+      if (collected === undefined) throw notDeployed(environment);
+      const evidence = withoutSecrets(collected);
+      if (out !== undefined) {
+        const { certificate, authority, fingerprint, sign } = await evidenceSigner(environment);
+        const base = `evidence-${name}-${year}`;
+        const signed = {
+          [`${base}.html`]: evidencePage(evidence, fingerprint),
+          [`${base}.json`]: `${JSON.stringify(evidence, null, 2)}\n`,
+        };
+        const signatures = Object.entries(signed).map(([file, text]) => [`${file}.sig`, sign(text)] as const);
+        const dir = resolve(io.cwd, out);
+        write(dir, {
+          ...signed,
+          ...Object.fromEntries(signatures),
+          'signer.pem': certificate,
+          'authority.pem': authority,
+        });
+        io.note(`wrote ${base}.html and ${base}.json, signed, to ${relative(io.cwd, dir) || '.'}`);
+      }
+      io.print(json ? JSON.stringify(evidence, null, 2) : summary(evidence, io));
     });
   return withExitCodes(command, { 0: 'reported', 1: 'failed' });
 }

@@ -10,7 +10,10 @@ export function printError(error: unknown, note: CommandIO['note'] = processIO.n
   note(error instanceof QuorateError ? error.toString() : reasonOf(error));
 }
 
-/** Runs a command's work and sets the exit code that it returns. If it throws, prints the error and sets `onError`. */
+/**
+ * Runs the work of a command with exit codes of its own, and sets the one that it returns. If it throws, prints the
+ * error and sets `onError`. Other commands only throw: `main.ts` prints the error and exits with 1.
+ */
 export async function runCommand(
   { note }: Pick<CommandIO, 'note'>,
   onError: number,
@@ -22,11 +25,6 @@ export async function runCommand(
     printError(error, note);
     process.exitCode = onError;
   }
-}
-
-/** Runs the work of a command that has only two results: exit code 0, or 1 if it throws. */
-export function runOrFail(io: Pick<CommandIO, 'note'>, work: () => Promise<void>): Promise<void> {
-  return runCommand(io, EXIT.failed, () => work().then(() => EXIT.done));
 }
 
 /** Adds the meaning of the exit codes to a command's help. */

@@ -19,7 +19,7 @@ import { type DeclaredImage, imageAccount } from '../platforms/index.js';
 import { paintFor, QuorateError, reasonOf } from '../schema/index.js';
 import { configSchema, quorateImage } from '../schema/resources/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
-import { EXIT, runCommand, runOrFail, withExitCodes } from './exit.js';
+import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { table } from './render/table.js';
 
 const SHORT = 'sha256:'.length + 12;
@@ -37,15 +37,15 @@ export function imageCommand(io: CommandIO = processIO): Command {
 }
 
 function listCommand(io: CommandIO): Command {
-  const command = new Command('list').description('list the images, and which environments use each').action(() =>
-    runOrFail(io, async () => {
+  const command = new Command('list')
+    .description('list the images, and which environments use each')
+    .action(async () => {
       const { stored, used } = await inspect(io);
       const rows = stored.map((image) => [shortOf(image), ...contents(image), used.get(image.digest) ?? '-']);
       io.print(
         table(['digest', 'form', 'engine', 'condition', 'used by'], rows, paintFor(io.interactive, io.env)).join('\n'),
       );
-    }),
-  );
+    });
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
@@ -53,13 +53,11 @@ function inspectCommand(io: CommandIO): Command {
   const command = new Command('inspect')
     .description('print the manifest of an image: files, packages and checksums')
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
-    .action((digest: string) =>
-      runOrFail(io, async () => {
-        const found = await theOne(io, digest);
-        if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
-        io.print(JSON.stringify(found.state.manifest, null, 2));
-      }),
-    );
+    .action(async (digest: string) => {
+      const found = await theOne(io, digest);
+      if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
+      io.print(JSON.stringify(found.state.manifest, null, 2));
+    });
   return withExitCodes(command, { 0: 'done', 1: 'there is none, or it is damaged' });
 }
 
@@ -80,20 +78,17 @@ function pruneCommand(io: CommandIO): Command {
   const command = new Command('prune')
     .description('remove images that no machine uses; the newest two of every environment are kept')
     .option('--region <name>', 'remove those of this AWS account in this region instead')
-    .action(({ region }: { region?: string }) =>
-      runCommand(io, EXIT.failed, async () => {
-        const { images, stored, used } = await inspect(io);
-        if (region !== undefined) {
-          const { removed, deprecated } = await (await imageAccount()).pruneImages(region, new Set(used.keys()));
-          io.note(`removed: ${removed.join(', ') || 'none'}; deprecated: ${deprecated.join(', ') || 'none'}`);
-          return EXIT.done;
-        }
-        const unused = stored.filter(({ digest }) => !used.has(digest));
-        for (const { digest } of unused) await removeImage(images, digest);
-        io.note(unused.length === 0 ? 'every image is in use' : `removed: ${unused.map(shortOf).join(', ')}`);
-        return EXIT.done;
-      }),
-    );
+    .action(async ({ region }: { region?: string }) => {
+      const { images, stored, used } = await inspect(io);
+      if (region !== undefined) {
+        const { removed, deprecated } = await (await imageAccount()).pruneImages(region, new Set(used.keys()));
+        io.note(`removed: ${removed.join(', ') || 'none'}; deprecated: ${deprecated.join(', ') || 'none'}`);
+        return;
+      }
+      const unused = stored.filter(({ digest }) => !used.has(digest));
+      for (const { digest } of unused) await removeImage(images, digest);
+      io.note(unused.length === 0 ? 'every image is in use' : `removed: ${unused.map(shortOf).join(', ')}`);
+    });
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
@@ -102,14 +97,12 @@ function signCommand(io: CommandIO): Command {
     .description('verify an image and sign its manifest, which holds the checksums of everything in it')
     .argument('<digest>', 'its id as `image list` shows it, or a prefix')
     .requiredOption('--key <file>', 'Ed25519 private key in PEM')
-    .action((digest: string, { key }: { key: string }) =>
-      runOrFail(io, async () => {
-        const found = await theOne(io, digest);
-        if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
-        await signImage(found.path, await readFile(resolve(io.cwd, key)));
-        io.note(`signed: ${found.digest}`);
-      }),
-    );
+    .action(async (digest: string, { key }: { key: string }) => {
+      const found = await theOne(io, digest);
+      if (found.state.condition !== 'intact') throw notIntact(found.digest, found.state);
+      await signImage(found.path, await readFile(resolve(io.cwd, key)));
+      io.note(`signed: ${found.digest}`);
+    });
   return withExitCodes(command, { 0: 'signed', 1: 'the image is missing or damaged, or the key is invalid' });
 }
 
@@ -165,18 +158,16 @@ function buildCommand(io: CommandIO): Command {
   const command = new Command('build')
     .description('build the image that a stack declares, as a deploy would, unless it exists')
     .argument('<environment>', 'stack of the project, for example lab')
-    .action((name: string) =>
-      runOrFail(io, async () => {
-        environmentOf(io.cwd, name);
-        const projectDir = findProjectDir(io.cwd);
-        const declared = await declaredImage(io, name);
-        const { path, baked } = await interruptible((signal) =>
-          bakeImage(declared, { projectDir, assets: assetsDir(), signal, progress: (line) => io.note(line) }),
-        );
-        io.note(baked ? `baked: ${path}` : `already baked: ${path}`);
-        io.print(declared.digest);
-      }),
-    );
+    .action(async (name: string) => {
+      environmentOf(io.cwd, name);
+      const projectDir = findProjectDir(io.cwd);
+      const declared = await declaredImage(io, name);
+      const { path, baked } = await interruptible((signal) =>
+        bakeImage(declared, { projectDir, assets: assetsDir(), signal, progress: (line) => io.note(line) }),
+      );
+      io.note(baked ? `baked: ${path}` : `already baked: ${path}`);
+      io.print(declared.digest);
+    });
   return withExitCodes(command, { 0: 'baked, or already baked', 1: 'failed; no partial image is left' });
 }
 
@@ -188,18 +179,15 @@ function diskCommand(io: CommandIO): Command {
     )
     .argument('<environment>', 'stack of the project, for example prod')
     .argument('<file>', 'file to write: .qcow2, .raw, .vhd (Azure) or .tar.gz (Google Cloud)')
-    .action((name: string, given: string) =>
-      runCommand(io, EXIT.failed, async () => {
-        environmentOf(io.cwd, name);
-        const file = resolve(io.cwd, given);
-        await interruptible((signal) => {
-          const ctx = { signal, progress: (line: string) => io.note(line) };
-          return bakeDisk({ ...ctx, file, cache: cacheDirectory(), programs: () => programsFor(io, name, ctx) });
-        });
-        io.note(`baked: ${file}`);
-        return EXIT.done;
-      }),
-    );
+    .action(async (name: string, given: string) => {
+      environmentOf(io.cwd, name);
+      const file = resolve(io.cwd, given);
+      await interruptible((signal) => {
+        const ctx = { signal, progress: (line: string) => io.note(line) };
+        return bakeDisk({ ...ctx, file, cache: cacheDirectory(), programs: () => programsFor(io, name, ctx) });
+      });
+      io.note(`baked: ${file}`);
+    });
   return withExitCodes(command, { 0: 'baked', 1: 'failed; no partial image is left' });
 }
 

@@ -5,7 +5,7 @@ import { describeSplit } from '../operations/keys/exposure.js';
 import { type KeysReport, readKeys } from '../operations/keys/report.js';
 import { operatorKeyJob } from '../operations/keys/rotate-operator-key.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { asDayTwo, deployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { rekeyCommand, rootCommand } from './keys/ceremonies.js';
 import { credentialsCommand } from './keys/credentials.js';
@@ -35,13 +35,12 @@ function statusCommand(io: CommandIO): Command {
   const command = environmentCommand('status')
     .description('show the seal, the share holders and the encryption key in use; nothing secret')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(io, name, async ({ environment, spec }) => {
-        const report = await readKeys(environment, spec);
-        if (report === null) throw noKeys(name);
-        io.print(json ? JSON.stringify(report, null, 2) : renderKeys(report));
-      }),
-    );
+    .action(async (name: string, { json }: { json: boolean }) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const report = await readKeys(environment, spec);
+      if (report === null) throw noKeys(name);
+      io.print(json ? JSON.stringify(report, null, 2) : renderKeys(report));
+    });
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or there are no keys' });
 }
 
@@ -104,18 +103,17 @@ function exportCommand(io: CommandIO): Command {
     .requiredOption('--to <dir>', 'directory for the files')
     .option('--new', 'the new shares that their holders have not verified yet', false)
     .option('--json', 'print the files as JSON', false)
-    .action((name: string, options: { to: string; new: boolean; json: boolean }) =>
-      runOnDeployed(io, name, async ({ environment, spec }) => {
-        const { files, kits } = await exportShares(io, { environment, spec }, resolve(io.cwd, options.to), options.new);
-        const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
-        const listed = files.map((one) => ({
-          ...one,
-          kit: kits.find((kit) => kit.fingerprint === one.fingerprint)?.file,
-        }));
-        io.print(options.json ? JSON.stringify(listed, null, 2) : lines.join('\n'));
-        for (const { file, holder } of kits) io.note(`recovery kit for ${holder}: ${file}`);
-      }),
-    );
+    .action(async (name: string, options: { to: string; new: boolean; json: boolean }) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const { files, kits } = await exportShares(io, { environment, spec }, resolve(io.cwd, options.to), options.new);
+      const lines = files.map(({ holder, fingerprint, file }) => `${file} for ${holder} (${fingerprint})`);
+      const listed = files.map((one) => ({
+        ...one,
+        kit: kits.find((kit) => kit.fingerprint === one.fingerprint)?.file,
+      }));
+      io.print(options.json ? JSON.stringify(listed, null, 2) : lines.join('\n'));
+      for (const { file, holder } of kits) io.note(`recovery kit for ${holder}: ${file}`);
+    });
   return withExitCodes(command, { 0: 'written', 1: 'there are no shares, or failed' });
 }
 
@@ -124,12 +122,10 @@ function sshCommand(io: CommandIO): Command {
   const command = environmentCommand('ssh').description(
     "replace the operator's SSH key on every machine; nothing restarts",
   );
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'keys-ssh',
-      prepare: (environment) => operatorKeyJob(environment),
-      render: ({ machines, public_key }) =>
-        `${counted(machines.length, 'machine accepts', 'machines accept')} only this key: ${public_key}`,
-    }),
-  );
+  return asDayTwo(io, command, () => ({
+    kind: 'keys-ssh',
+    prepare: (environment) => operatorKeyJob(environment),
+    render: ({ machines, public_key }) =>
+      `${counted(machines.length, 'machine accepts', 'machines accept')} only this key: ${public_key}`,
+  }));
 }

@@ -2,7 +2,7 @@ import { Argument, Command } from 'commander';
 import { Listr, type ListrTask } from 'listr2';
 import { type CommandIO, drawsLists, interruptible, processIO } from '../lib/index.js';
 import type { DayTwoOptions } from './day-two.js';
-import { EXIT, runCommand, withExitCodes } from './exit.js';
+import { withExitCodes } from './exit.js';
 import { EXERCISES, type Exercise, type ExerciseStep } from './lab/exercises.js';
 import { Practice } from './lab/practice.js';
 
@@ -19,24 +19,21 @@ function exerciseCommand(io: CommandIO): Command {
     .option('--plan', 'show the steps, do nothing', false)
     .option('--json', 'print the results as JSON', false)
     .action((which: string, name: string, options: DayTwoOptions) =>
-      runCommand(io, EXIT.failed, () =>
-        interruptible(async (signal) => {
-          const practice = new Practice(io.cwd, name, signal);
-          const chosen = Object.entries(EXERCISES).filter(([number]) => which === 'all' || number === which);
-          const exercises = chosen.map(([, exercise]) => exercise(practice));
-          if (options.plan) {
-            for (const { title, steps } of exercises) {
-              io.print([title, ...steps.map((step) => `- ${step.title}: ${step.why}`)].join('\n'));
-            }
-            return EXIT.done;
+      interruptible(async (signal) => {
+        const practice = new Practice(io.cwd, name, signal);
+        const chosen = Object.entries(EXERCISES).filter(([number]) => which === 'all' || number === which);
+        const exercises = chosen.map(([, exercise]) => exercise(practice));
+        if (options.plan) {
+          for (const { title, steps } of exercises) {
+            io.print([title, ...steps.map((step) => `- ${step.title}: ${step.why}`)].join('\n'));
           }
-          await practice.assertLab();
-          const shown = await show(io, exercises, options.json);
-          await practice.tidy();
-          if (options.json) io.print(JSON.stringify(shown, null, 2));
-          return EXIT.done;
-        }),
-      ),
+          return;
+        }
+        await practice.assertLab();
+        const shown = await show(io, exercises, options.json);
+        await practice.tidy();
+        if (options.json) io.print(JSON.stringify(shown, null, 2));
+      }),
     );
   return withExitCodes(command, { 0: 'done', 1: 'a step failed; the exercise can be repeated' });
 }

@@ -4,7 +4,7 @@ import { EngineUnreachable } from '../engine/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { usernameProblem } from '../schema/index.js';
 import { deployed } from './day-two.js';
-import { environmentCommand, runOrFail, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { requestToken, unreachable } from './login/certificate.js';
 import { type LoginOptions, type LoginParameters, personalLogin, setPasswords } from './login/personal.js';
 import { withSession } from './login/session.js';
@@ -49,7 +49,7 @@ export function loginCommand(io: CommandIO = processIO): Command {
     )
     .action((name: string, words: string[], options: Options) => {
       const parameters = Object.fromEntries(words.map((word) => parameterOf(command, word)));
-      return runOrFail(io, () => logIn(io, name, options, parameters));
+      return logIn(io, name, options, parameters);
     });
   // `vault login` writes its options with one dash.
   const parse = command.parseOptions.bind(command);

@@ -2,7 +2,7 @@ import { relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { writeMonitoring } from '../environment/index.js';
 import { type CommandIO, processIO, shellWord } from '../lib/index.js';
-import { runOnDeployed } from './day-two.js';
+import { deployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { manualDirOf } from './manual.js';
 
@@ -25,18 +25,17 @@ export function monitorCommand(io: CommandIO = processIO): Command {
       urlOf,
     )
     .option('--json', 'print the names of the files as JSON', false)
-    .action((name: string, { out, manual, json }: MonitorOptions) =>
-      runOnDeployed(io, name, async ({ environment }) => {
-        const dir = resolve(io.cwd, out);
-        const files = await writeMonitoring(environment, dir, manual ?? manualDirOf(io.cwd));
-        const where = relative(io.cwd, dir) || '.';
-        io.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
-        if (!json)
-          io.note(
-            `\nNext:\n  prometheus --config.file=${shellWord(`${where}/prometheus.yml`)}\n  import dashboard.json in Grafana`,
-          );
-      }),
-    );
+    .action(async (name: string, { out, manual, json }: MonitorOptions) => {
+      const { environment } = await deployed(io.cwd, name);
+      const dir = resolve(io.cwd, out);
+      const files = await writeMonitoring(environment, dir, manual ?? manualDirOf(io.cwd));
+      const where = relative(io.cwd, dir) || '.';
+      io.print(json ? JSON.stringify({ folder: dir, files }, null, 2) : `wrote ${files.join(', ')} to ${where}`);
+      if (!json)
+        io.note(
+          `\nNext:\n  prometheus --config.file=${shellWord(`${where}/prometheus.yml`)}\n  import dashboard.json in Grafana`,
+        );
+    });
   return withExitCodes(command, { 0: 'written', 1: 'not deployed, or the directory cannot be written' });
 }
 

@@ -11,7 +11,7 @@ import {
 import { type Environment, withCluster } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
 import { type Paint, paintFor, plain } from '../schema/index.js';
-import { runOnDeployed } from './day-two.js';
+import { deployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { type Cell, table } from './render/table.js';
 
@@ -19,12 +19,11 @@ import { type Cell, table } from './render/table.js';
 export function peersCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('peers')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, { json }: { json: boolean }) =>
-      runOnDeployed(io, name, async ({ environment, spec }) => {
-        const report = await readPeers(environment, spec);
-        io.print(json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(io.interactive, io.env)));
-      }),
-    );
+    .action(async (name: string, { json }: { json: boolean }) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const report = await readPeers(environment, spec);
+      io.print(json ? JSON.stringify(report, null, 2) : renderPeers(report, paintFor(io.interactive, io.env)));
+    });
   return withExitCodes(command, { 0: 'shown', 1: 'failed, or no node is active' });
 }
 

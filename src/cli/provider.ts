@@ -11,7 +11,7 @@ import { PROVIDER } from '../schema/resources/index.js';
 import { chooseTerraform } from '../terraform/choose-binary.js';
 import { terraformBinary } from '../terraform/run.js';
 import { synthesise } from '../terraform/synthesis.js';
-import { runOrFail, withExitCodes } from './exit.js';
+import { withExitCodes } from './exit.js';
 
 /** `quorate provider install|export`: for configurations that are written in HCL, without CDKTF. */
 export function providerCommand(io: CommandIO = processIO): Command {
@@ -22,24 +22,22 @@ function installCommand(io: CommandIO): Command {
   const command = new Command('install')
     .description('install the provider where Terraform and OpenTofu find it')
     .option('--to <dir>', 'directory of a filesystem mirror (default: ~/.terraform.d/plugins)')
-    .action(({ to }: { to?: string }) =>
-      runOrFail(io, async () => {
-        const { version, plugins, dirs } = installProvider(
-          assetsDir(),
-          to === undefined ? undefined : resolve(io.cwd, to),
+    .action(async ({ to }: { to?: string }) => {
+      const { version, plugins, dirs } = installProvider(
+        assetsDir(),
+        to === undefined ? undefined : resolve(io.cwd, to),
+      );
+      for (const dir of dirs) io.note(`installed in ${dir}`);
+      const obstacle = to === undefined ? obstructingFile(io.env, 'quorate/quorate') : null;
+      if (obstacle !== null) {
+        io.note(
+          `${obstacle} has a provider_installation block, which keeps Terraform from looking there. Add to that block: ` +
+            `filesystem_mirror { path = "${plugins}" include = ["quorate/quorate"] }, and exclude = ` +
+            '["quorate/quorate"] to its other methods.',
         );
-        for (const dir of dirs) io.note(`installed in ${dir}`);
-        const obstacle = to === undefined ? obstructingFile(io.env, 'quorate/quorate') : null;
-        if (obstacle !== null) {
-          io.note(
-            `${obstacle} has a provider_installation block, which keeps Terraform from looking there. Add to that block: ` +
-              `filesystem_mirror { path = "${plugins}" include = ["quorate/quorate"] }, and exclude = ` +
-              '["quorate/quorate"] to its other methods.',
-          );
-        }
-        io.print(requirement(version));
-      }),
-    );
+      }
+      io.print(requirement(version));
+    });
   return withExitCodes(command, { 0: 'installed', 1: 'failed' });
 }
 
@@ -60,17 +58,13 @@ function exportCommand(io: CommandIO): Command {
     .description('write a stack as a Terraform configuration (HCL) that uses the same state, without CDKTF')
     .argument('<environment>', 'stack of the project, for example lab')
     .argument('<dir>', 'new directory for the module')
-    .action((name: string, dir: string) =>
-      runOrFail(io, async () => {
-        const target = resolve(io.cwd, dir);
-        await exportStack(io, name, target);
-        const where = relative(io.cwd, target);
-        io.print(`wrote ${where}/main.tf`);
-        io.print(
-          `\nNext:\n  npx quorate provider install\n  cd ${shellWord(where)} && terraform init && terraform plan`,
-        );
-      }),
-    );
+    .action(async (name: string, dir: string) => {
+      const target = resolve(io.cwd, dir);
+      await exportStack(io, name, target);
+      const where = relative(io.cwd, target);
+      io.print(`wrote ${where}/main.tf`);
+      io.print(`\nNext:\n  npx quorate provider install\n  cd ${shellWord(where)} && terraform init && terraform plan`);
+    });
   return withExitCodes(command, { 0: 'written', 1: 'failed; nothing was written' });
 }
 

@@ -9,7 +9,7 @@ import { deleteStorageJob, listStorage, readStorage, recoveryTokenJob } from '..
 import type { LostQuorum } from '../operations/recover/survivors.js';
 import { deployCommand, QuorateError, seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo, runOnDeployed } from './day-two.js';
+import { asDayTwo, type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
 
@@ -33,20 +33,21 @@ function startCommand(io: CommandIO): Command {
     .description('stop every node and start this one in recovery mode; the cluster is down until `recover finish`')
     .argument('<node>', 'node whose storage to repair, as `quorate status` shows it')
     .option('--yes', 'do not ask', false);
-  return dayTwoOptions(command).action(
-    (name: string, node: string, options: { plan: boolean; json: boolean; yes: boolean }) =>
-      runDayTwo(io, name, options, {
-        kind: 'recover-start',
-        prepare: async () => {
-          if (!options.yes && !options.plan) await confirm(io, name, `the outage of ${name} for a recovery`);
-          return startRecoveryJob(node);
-        },
-        render: ({ halted }) =>
-          [
-            `${node} is in recovery mode; stopped: ${halted.join(', ') || 'no other node'}`,
-            `continue with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
-          ].join('\n'),
-      }),
+  return asDayTwo(
+    io,
+    command,
+    (name: string, node: string, options: { plan: boolean; json: boolean; yes: boolean }) => ({
+      kind: 'recover-start',
+      prepare: async () => {
+        if (!options.yes && !options.plan) await confirm(io, name, `the outage of ${name} for a recovery`);
+        return startRecoveryJob(node);
+      },
+      render: ({ halted }) =>
+        [
+          `${node} is in recovery mode; stopped: ${halted.join(', ') || 'no other node'}`,
+          `continue with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
+        ].join('\n'),
+    }),
   );
 }
 
@@ -54,14 +55,12 @@ function finishCommand(io: CommandIO): Command {
   const command = environmentCommand('finish').description(
     'start the recovered node alone, then join the others to it again',
   );
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'recover-finish',
-      prepare: () => finishRecoveryJob,
-      render: ({ leader, voters, recovery_ms }) =>
-        `${leader} is the leader of ${counted(voters.length, 'voter')}, all verified, after ${seconds(recovery_ms)}`,
-    }),
-  );
+  return asDayTwo(io, command, () => ({
+    kind: 'recover-finish',
+    prepare: () => finishRecoveryJob,
+    render: ({ leader, voters, recovery_ms }) =>
+      `${leader} is the leader of ${counted(voters.length, 'voter')}, all verified, after ${seconds(recovery_ms)}`,
+  }));
 }
 
 /** `quorate recover token ENV` */
@@ -71,16 +70,14 @@ function tokenCommand(io: CommandIO, input: ShareInput): Command {
       'read one key share from standard input (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
     )
     .summary('enter a share for the recovery token');
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'recover-token',
-      prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
-      render: ({ given, required, made }) =>
-        made
-          ? `the recovery token is ready; browse the storage with: quorate recover list ${name}`
-          : renderTurn({ given, required }),
-    }),
-  );
+  return asDayTwo(io, command, (name: string) => ({
+    kind: 'recover-token',
+    prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
+    render: ({ given, required, made }) =>
+      made
+        ? `the recovery token is ready; browse the storage with: quorate recover list ${name}`
+        : renderTurn({ given, required }),
+  }));
 }
 
 interface QuorumOptions extends DayTwoOptions {
@@ -187,23 +184,23 @@ function deleteCommand(io: CommandIO): Command {
     .description('delete an entry of the storage; only a snapshot can bring it back')
     .argument('<path>', WHERE)
     .option('--yes', 'do not ask', false);
-  return dayTwoOptions(command).action(
-    (name: string, path: string, options: { plan: boolean; json: boolean; yes: boolean }) =>
-      runDayTwo(io, name, options, {
-        kind: 'recover-delete',
-        prepare: async () => {
-          if (!options.yes && !options.plan) await confirm(io, name, `the deletion of ${path}`);
-          return deleteStorageJob(path);
-        },
-        render: ({ deleted }) => `${deleted} is deleted`,
-      }),
+  return asDayTwo(
+    io,
+    command,
+    (name: string, path: string, options: { plan: boolean; json: boolean; yes: boolean }) => ({
+      kind: 'recover-delete',
+      prepare: async () => {
+        if (!options.yes && !options.plan) await confirm(io, name, `the deletion of ${path}`);
+        return deleteStorageJob(path);
+      },
+      render: ({ deleted }) => `${deleted} is deleted`,
+    }),
   );
 }
 
 type ClusterReader = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
 
-function reading(io: CommandIO, name: string, work: (read: ClusterReader) => Promise<void>): Promise<void> {
-  return runOnDeployed(io, name, async ({ environment, spec }) => {
-    await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
-  });
+async function reading(io: CommandIO, name: string, work: (read: ClusterReader) => Promise<void>): Promise<void> {
+  const { environment, spec } = await deployed(io.cwd, name);
+  await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
 }

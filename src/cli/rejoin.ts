@@ -4,7 +4,7 @@ import { joinJob, type RejoinedMember, rejoinJob } from '../operations/members/r
 import { removeJob } from '../operations/members/remove.js';
 import { stepDownJob } from '../operations/members/step-down.js';
 import { seconds } from '../schema/index.js';
-import { type DayTwoCommand, type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { asDayTwo, type DayTwoCommand } from './day-two.js';
 import { environmentCommand } from './exit.js';
 
 /** `quorate node join ENV NODE`: joins an empty node to the cluster. */
@@ -23,13 +23,11 @@ function memberCommand(
   job: (node: string) => ReturnType<DayTwoCommand<RejoinedMember>['prepare']>,
 ): Command {
   const command = environmentCommand(kind).argument('<node>', 'id of the node, as `quorate status` shows it');
-  return dayTwoOptions(command).action((name: string, node: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind,
-      prepare: () => job(node),
-      render: ({ voters }) => `${node} is a member: ${counted(voters.length, 'voter')} (${voters.join(', ')})`,
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, node: string) => ({
+    kind,
+    prepare: () => job(node),
+    render: ({ voters }) => `${node} is a member: ${counted(voters.length, 'voter')} (${voters.join(', ')})`,
+  }));
 }
 
 /** `quorate node step-down ENV`: makes the active node step down, so that another voter is elected. */
@@ -37,13 +35,11 @@ export function stepDownCommand(io: CommandIO = processIO): Command {
   const command = environmentCommand('step-down').description(
     'make the active node step down; another voter is elected, and it cannot be chosen',
   );
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'step-down',
-      prepare: () => stepDownJob,
-      render: ({ from, to, duration_ms }) => `${from} stepped down, ${to} is the leader after ${seconds(duration_ms)}`,
-    }),
-  );
+  return asDayTwo(io, command, () => ({
+    kind: 'step-down',
+    prepare: () => stepDownJob,
+    render: ({ from, to, duration_ms }) => `${from} stepped down, ${to} is the leader after ${seconds(duration_ms)}`,
+  }));
 }
 
 /** `quorate node remove ENV NODE`: removes a dead or non-voting node from the Raft configuration. */
@@ -54,13 +50,14 @@ export function removeCommand(io: CommandIO = processIO): Command {
     )
     .argument('<node>', 'id of the node, as `quorate node peers` shows it')
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);
-  return dayTwoOptions(command).action(
-    (name: string, node: string, options: { plan: boolean; json: boolean; lost: boolean }) =>
-      runDayTwo(io, name, options, {
-        kind: 'remove',
-        prepare: () => removeJob(node, options.lost),
-        render: ({ removed, voters, quorum, tolerance }) =>
-          `${removed} is no longer a member: ${counted(voters.length, 'voter')}, quorum ${quorum}, tolerance ${tolerance}`,
-      }),
+  return asDayTwo(
+    io,
+    command,
+    (_name: string, node: string, options: { plan: boolean; json: boolean; lost: boolean }) => ({
+      kind: 'remove',
+      prepare: () => removeJob(node, options.lost),
+      render: ({ removed, voters, quorum, tolerance }) =>
+        `${removed} is no longer a member: ${counted(voters.length, 'voter')}, quorum ${quorum}, tolerance ${tolerance}`,
+    }),
   );
 }

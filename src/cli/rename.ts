@@ -14,7 +14,7 @@ import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, QuorateError } from '../schema/index.js';
 import { readIdentity } from '../state/index.js';
 import { hasStacks } from '../terraform/synthesis.js';
-import { EXIT, runCommand, withExitCodes } from './exit.js';
+import { withExitCodes } from './exit.js';
 
 /** `quorate rename ENV NAME`: lets the stack of another name operate an environment. */
 export function renameCommand(io: CommandIO = processIO): Command {
@@ -24,11 +24,11 @@ export function renameCommand(io: CommandIO = processIO): Command {
     )
     .argument('<environment>', 'its current name, for example prod')
     .argument('<name>', 'its new name, for example prod-eu')
-    .action((name: string, next: string) => runCommand(io, EXIT.failed, () => rename(io, name, validName(next))));
+    .action((name: string, next: string) => rename(io, name, validName(next)));
   return withExitCodes(command, { 0: 'renamed', 1: 'refused or failed' });
 }
 
-async function rename({ cwd, note }: CommandIO, name: string, next: string): Promise<number> {
+async function rename({ cwd, note }: CommandIO, name: string, next: string): Promise<void> {
   if (!hasStacks(cwd)) {
     throw new QuorateError(
       'QRT-PROJECT',
@@ -60,7 +60,6 @@ async function rename({ cwd, note }: CommandIO, name: string, next: string): Pro
       '  3. Commit the stack and cdktf.json together.',
     ].join('\n'),
   );
-  return EXIT.done;
 }
 
 async function isDeployed(project: string, name: string): Promise<boolean> {

@@ -5,7 +5,7 @@ import type { Restored } from '../operations/restore/report.js';
 import { restoreJob } from '../operations/restore/restore.js';
 import { seconds } from '../schema/index.js';
 import { dayTwoOptions, runDayTwo } from './day-two.js';
-import { environmentCommand, runOrFail } from './exit.js';
+import { environmentCommand } from './exit.js';
 import type { FromKitsOptions } from './restore/from-kits.js';
 
 type Options = Omit<FromKitsOptions, 'kit' | 'snapshot'> & Partial<FromKitsOptions>;
@@ -27,13 +27,11 @@ export function restoreCommand(io: CommandIO = processIO): Command {
     .option('--backup-credentials-file <file>', 'with --kit: credentials for the storage of copyTo')
     .addOption(new Option('--reply-to <file>', "with --kit: only answer another holder's request").conflicts('plan'))
     .option('--yes', 'with --kit: do not ask', false);
-  return dayTwoOptions(command).action((name: string, options: Options, self: Command) => {
+  return dayTwoOptions(command).action(async (name: string, options: Options, self: Command) => {
     const { kit, snapshot } = options;
     if (kit) {
-      return runOrFail(io, async () => {
-        const { restoreFromKits } = await import('./restore/from-kits.js');
-        await restoreFromKits(io, name, { ...options, kit, snapshot: snapshot ?? 'latest' });
-      });
+      const { restoreFromKits } = await import('./restore/from-kits.js');
+      return await restoreFromKits(io, name, { ...options, kit, snapshot: snapshot ?? 'latest' });
     }
     if (snapshot === undefined)
       self.error("error: required option '--snapshot <id>' not specified", {
@@ -41,7 +39,7 @@ export function restoreCommand(io: CommandIO = processIO): Command {
       });
     if (options.key.length > 0 || (options.replyTo ?? options.backupCredentialsFile) !== undefined)
       self.error('error: --key, --reply-to and --backup-credentials-file need --kit');
-    return runDayTwo(io, name, options, {
+    await runDayTwo(io, name, options, {
       kind: 'restore',
       prepare: () => restoreJob(snapshot, options.lost),
       render: (result) => renderRestored(result, name),

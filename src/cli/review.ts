@@ -19,7 +19,6 @@ import {
   writeReport,
 } from '../review/index.js';
 import { QuorateError } from '../schema/index.js';
-import { EXIT, printError } from './exit.js';
 import { type InputPlan, isPiped, readInput, trustIn } from './review-input.js';
 import { approvalKeyOfVariable } from './review-key.js';
 import {
@@ -93,12 +92,7 @@ export function reviewCommand(): Command {
     .option('--artifact <dir>', 'directory for the comment when the job may not post it', 'quorate-review')
     .addHelpText('after', HELP)
     .action(async (plans: string[], options: Options) => {
-      try {
-        process.exitCode = await run(plansOf(plans, options), options);
-      } catch (error) {
-        printError(error);
-        process.exitCode = EXIT.failed;
-      }
+      process.exitCode = await run(plansOf(plans, options), options);
     });
 }
 

@@ -9,7 +9,7 @@ import { judgeRollBack, rollBack } from '../operations/rollback/roll-back.js';
 import { duration, paintFor, QuorateError } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { deployed } from './day-two.js';
-import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { type PlanReport, planReportOf } from './plan/report.js';
 import { renderPlan } from './render/plan.js';
 
@@ -37,20 +37,17 @@ export function rollbackCommand(io: CommandIO = processIO): Command {
       '\nAfterwards deploy the old image: it builds a new generation, and Terraform removes both others. With --restore' +
         '\nnothing changes before that deploy, which restores the snapshot once no node of the new version is left.',
     )
-    .action((name: string, { plan, yes, restore }: RollbackOptions) =>
-      runCommand(io, EXIT.failed, async () => {
-        const { environment, spec } = await deployed(io.cwd, name);
-        if (restore) return await goBack(io, environment, spec, { plan, yes });
-        const observed = await observeCluster(environment);
-        if (!observed) throw notDeployed(environment);
-        io.print(renderPlan(wayBack(observed), paintFor(io.interactive, io.env)));
-        if (plan) return EXIT.done;
-        if (!yes) await confirm(io, name, `the rollback of ${name}`);
-        io.note(await interruptible((signal) => rollBack(environment, spec, signal, io.note)));
-        io.note(`deploy the old image now: its machines replace both generations`);
-        return EXIT.done;
-      }),
-    );
+    .action(async (name: string, { plan, yes, restore }: RollbackOptions) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      if (restore) return await goBack(io, environment, spec, { plan, yes });
+      const observed = await observeCluster(environment);
+      if (!observed) throw notDeployed(environment);
+      io.print(renderPlan(wayBack(observed), paintFor(io.interactive, io.env)));
+      if (plan) return;
+      if (!yes) await confirm(io, name, `the rollback of ${name}`);
+      io.note(await interruptible((signal) => rollBack(environment, spec, signal, io.note)));
+      io.note(`deploy the old image now: its machines replace both generations`);
+    });
   return withExitCodes(command, { 0: 'rolled back, or shown', 1: 'no rollback is possible, or failed' });
 }
 
@@ -60,7 +57,7 @@ async function goBack(
   environment: Environment,
   spec: ClusterSpec,
   { plan, yes }: Pick<RollbackOptions, 'plan' | 'yes'>,
-): Promise<number> {
+): Promise<void> {
   const cost = await restoreCost(environment, spec);
   if (cost === null) {
     throw new QuorateError(
@@ -84,7 +81,6 @@ async function goBack(
     io.note(`deploy ${engine.name} ${engine.version} now: that deploy ends by restoring ${id}`);
     io.note(`to cancel the rollback instead, deploy ${spec.engine.version}`);
   });
-  return EXIT.done;
 }
 
 type ClusterView = NonNullable<Awaited<ReturnType<typeof observeCluster>>>;

@@ -14,8 +14,8 @@ import { withForeignSnapshot } from '../operations/secrets/foreign.js';
 import { secretRescueJob } from '../operations/secrets/rescue.js';
 import { secretDiffJob, secretRestoreJob } from '../operations/secrets/restore.js';
 import { revokeAgainJob } from '../operations/secrets/revoke-again.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
-import { environmentCommand, runOrFail } from './exit.js';
+import { asDayTwo, type DayTwoOptions, dayTwoOptions, runDayTwo } from './day-two.js';
+import { environmentCommand } from './exit.js';
 import { connector, type OpeningOptions, opening, openingOptions, snapshotPath, tokenOf } from './foreign-snapshot.js';
 import { exportedToken } from './login/token-origin.js';
 import { ownInput, type ShareInput } from './unseal/read-share.js';
@@ -26,21 +26,20 @@ interface Options extends OpeningOptions, DayTwoOptions {
 
 /** `quorate secret diff|restore|rescue|revoke-again ENV`. In the first two, ENV may be the URL of any cluster. */
 export function secretCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
-  const foreign = <R extends object>(
+  const foreign = async <R extends object>(
     url: string,
     options: Options,
     use: (sides: Sides) => Promise<R>,
     render: (result: R) => string,
-  ) =>
-    runOrFail(io, async () => {
-      const cluster = (await connector(io, options, 'QRT-SECRET-ACCESS'))(url);
-      if (!tokenOf(io)) throw noAccess('VAULT_TOKEN is empty');
-      const source = snapshotPath(io, options.snapshot);
-      const result = await opening({ io, input, options, needsShares: true }, (given) =>
-        withForeignSnapshot({ ...given, source, cluster }, use),
-      ).finally(() => cluster.close());
-      io.print(options.json ? JSON.stringify(result, null, 2) : render(result));
-    });
+  ) => {
+    const cluster = (await connector(io, options, 'QRT-SECRET-ACCESS'))(url);
+    if (!tokenOf(io)) throw noAccess('VAULT_TOKEN is empty');
+    const source = snapshotPath(io, options.snapshot);
+    const result = await opening({ io, input, options, needsShares: true }, (given) =>
+      withForeignSnapshot({ ...given, source, cluster }, use),
+    ).finally(() => cluster.close());
+    io.print(options.json ? JSON.stringify(result, null, 2) : render(result));
+  };
   const diff = sub(
     'diff',
     'show which secrets at a path differ from a snapshot, and in which fields; no values',
@@ -101,14 +100,12 @@ function revokeAgainCommand(io: CommandIO): Command {
   const command = environmentCommand('revoke-again')
     .description('revoke the certificates that a restore made valid again; needs a token that may revoke them')
     .requiredOption('--snapshot <id>', 'id of the snapshot that was restored');
-  return dayTwoOptions(command).action((name: string, options: Pick<Options, 'plan' | 'json' | 'snapshot'>) =>
-    runDayTwo(io, name, options, {
-      kind: 'secret-revoke-again',
-      prepare: async (environment, spec) =>
-        revokeAgainJob(environment, { snapshot: options.snapshot, token: await tokenFor(io, environment, spec) }),
-      render: ({ revoked }) => `certificates revoked again: ${revoked.length}`,
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, options: Pick<Options, 'plan' | 'json' | 'snapshot'>) => ({
+    kind: 'secret-revoke-again',
+    prepare: async (environment, spec) =>
+      revokeAgainJob(environment, { snapshot: options.snapshot, token: await tokenFor(io, environment, spec) }),
+    render: ({ revoked }) => `certificates revoked again: ${revoked.length}`,
+  }));
 }
 
 async function tokenFor(io: CommandIO, environment: Environment, spec: ClusterSpec): Promise<string | undefined> {

@@ -21,7 +21,7 @@ import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
 import { allCopies, type SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
-import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo, runOnDeployed } from './day-two.js';
+import { asDayTwo, type DayTwoOptions, deployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
 import {
   renderKept,
@@ -50,13 +50,11 @@ function takeCommand(io: CommandIO): Command {
   const command = environmentCommand('take')
     .description('take a snapshot from the active node, verify its checksums, and keep it')
     .option('--reason <text>', 'a note that is shown in the list of snapshots', 'asked for');
-  return dayTwoOptions(command).action((name: string, options: { plan: boolean; json: boolean; reason: string }) =>
-    runDayTwo(io, name, options, {
-      kind: 'snapshot',
-      prepare: () => takeSnapshotJob(options.reason),
-      render: (manifest) => renderSnapshot(manifest),
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, options: { plan: boolean; json: boolean; reason: string }) => ({
+    kind: 'snapshot',
+    prepare: () => takeSnapshotJob(options.reason),
+    render: (manifest) => renderSnapshot(manifest),
+  }));
 }
 
 function escrowCommand(io: CommandIO, input: ShareInput): Command {
@@ -69,14 +67,12 @@ function escrowCommand(io: CommandIO, input: ShareInput): Command {
       'after',
       '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one per line.',
     );
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'snapshot-escrow',
-      prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
-      render: (manifest) =>
-        `${renderSnapshot(manifest)}\nkeep it apart from the key service: quorate snapshot pull ${name} ${manifest.id} --to DIR`,
-    }),
-  );
+  return asDayTwo(io, command, (name: string) => ({
+    kind: 'snapshot-escrow',
+    prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
+    render: (manifest) =>
+      `${renderSnapshot(manifest)}\nkeep it apart from the key service: quorate snapshot pull ${name} ${manifest.id} --to DIR`,
+  }));
 }
 
 /** Counts given on the command line; for the others the stack's counts apply. */
@@ -107,18 +103,11 @@ function pruneCommand(io: CommandIO): Command {
       'for how many weeks to keep the newest snapshot of each (default: as the stack says)',
       wholeNumber,
     );
-  return dayTwoOptions(command).action((name: string, { plan, json, ...asked }: PruneOptions) =>
-    runDayTwo(
-      io,
-      name,
-      { plan, json },
-      {
-        kind: 'snapshot-prune',
-        prepare: () => pruneSnapshotsJob(asked),
-        render: ({ deleted }) => `${deleted.length} deleted`,
-      },
-    ),
-  );
+  return asDayTwo(io, command, (_name: string, { plan, json, ...asked }: PruneOptions) => ({
+    kind: 'snapshot-prune',
+    prepare: () => pruneSnapshotsJob(asked),
+    render: ({ deleted }) => `${deleted.length} deleted`,
+  }));
 }
 
 function wholeNumber(text: string): number {
@@ -159,10 +148,9 @@ function fetchCommand(io: CommandIO): Command {
 
 type Opened = Awaited<ReturnType<typeof deployed>> & { readonly copies: SnapshotCopies };
 
-function onCopies(io: CommandIO, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
-  return runOnDeployed(io, name, async ({ environment, spec }) => {
-    await withCopies(environment, spec, (copies) => use({ environment, spec, copies }));
-  });
+async function onCopies(io: CommandIO, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
+  const { environment, spec } = await deployed(io.cwd, name);
+  await withCopies(environment, spec, (copies) => use({ environment, spec, copies }));
 }
 
 const WHICH = 'id of the snapshot, or latest';

@@ -7,7 +7,7 @@ import { readStack } from '../operations/store/stack.js';
 import { hasCode } from '../schema/index.js';
 import { isOnServer } from '../state/index.js';
 import { hasStacks, synthesise } from '../terraform/synthesis.js';
-import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
+import { environmentCommand, withExitCodes } from './exit.js';
 import { type DestinationOptions, destinationsOf } from './store/destination.js';
 import { storeExecCommand } from './store/exec.js';
 import { storeLogCommand } from './store/log.js';
@@ -60,11 +60,11 @@ function moveCommand(io: CommandIO): Command {
     .option('--no-server-side-encryption', 'for S3-compatible storage that rejects requests to encrypt objects')
     .option('--credentials-file <path>', 'credentials for the bucket (default: where the AWS tools find them)')
     .option('--json', 'print the old and the new locations as JSON', false)
-    .action((given: string, options: MoveOptions) => runCommand(io, EXIT.failed, () => move(io, given, options)));
+    .action((given: string, options: MoveOptions) => move(io, given, options));
   return withExitCodes(command, { 0: 'moved, or already there', 1: 'refused or failed; run it again' });
 }
 
-async function move(io: CommandIO, given: string, options: MoveOptions): Promise<number> {
+async function move(io: CommandIO, given: string, options: MoveOptions): Promise<void> {
   const projectDir = findProjectDir(io.cwd);
   const name = originalName(projectDir, validName(given));
   const progress = options.json ? () => undefined : io.note;
@@ -79,7 +79,6 @@ async function move(io: CommandIO, given: string, options: MoveOptions): Promise
   const { notes, ...moved } = shared;
   for (const note of notes) io.note(note);
   io.print(options.json ? JSON.stringify(moved, null, 2) : summary(name, shared));
-  return EXIT.done;
 }
 
 /** A store alone can move without its stack, which may not exist yet. */

@@ -16,7 +16,7 @@ import {
   type EngineRelease,
   QuorateError,
 } from '../../schema/index.js';
-import { runOrFail, withExitCodes } from '../exit.js';
+import { withExitCodes } from '../exit.js';
 
 /** Directories and output of `quorate engine`. All have defaults; tests pass their own. */
 export interface EngineCommandContext
@@ -54,26 +54,24 @@ export function exportCommand({
     .option('--no-machines', 'leave out what only machine images need: Debian base, Node runtime and packages')
     .addOption(new Option('--hosts', 'also write the Debian bases of Platform.hosts').conflicts('machines'))
     .addOption(architectureOption())
-    .action((texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) =>
-      runOrFail({ note }, async () => {
-        const releases =
-          texts.length > 0 ? texts.map(parseRelease) : await cachedHere(options, platformFor(architecture));
-        const onProgress = (event: AcquireEvent) => note(describeProgress(event));
-        const { names, sha256 } = await interruptible((signal) =>
-          exportCaches(resolve(out), releases, {
-            ...options,
-            cache: cacheDirectory(options.env),
-            machines,
-            hosts,
-            architecture,
-            signal,
-            onProgress,
-          }),
-        );
-        for (const name of names) note(`exported ${name}`);
-        print(`quorate engine import ${out} --checksum ${sha256}`);
-      }),
-    );
+    .action(async (texts: readonly string[], { out, machines, hosts = false, architecture }: ExportOptions) => {
+      const releases =
+        texts.length > 0 ? texts.map(parseRelease) : await cachedHere(options, platformFor(architecture));
+      const onProgress = (event: AcquireEvent) => note(describeProgress(event));
+      const { names, sha256 } = await interruptible((signal) =>
+        exportCaches(resolve(out), releases, {
+          ...options,
+          cache: cacheDirectory(options.env),
+          machines,
+          hosts,
+          architecture,
+          signal,
+          onProgress,
+        }),
+      );
+      for (const name of names) note(`exported ${name}`);
+      print(`quorate engine import ${out} --checksum ${sha256}`);
+    });
   return withExitCodes(command, { 0: 'written; the command that imports it is printed', 1: 'nothing was written' });
 }
 
@@ -83,18 +81,16 @@ export function importCommand({ note = processIO.note, ...dirs }: EngineCommandC
     .description('import what `quorate engine export` wrote on another host')
     .argument('<file>', 'the file')
     .option('--checksum <sum>', 'sha256 of the file, as export printed it', checksum)
-    .action((file: string, options: { checksum?: string }) =>
-      runOrFail({ note }, async () => {
-        const names = await interruptible((signal) =>
-          importCaches(resolve(file), options.checksum ?? null, {
-            ...dirs,
-            cache: cacheDirectory(dirs.env),
-            signal,
-          }),
-        );
-        for (const name of names) note(`taken in: ${name}`);
-      }),
-    );
+    .action(async (file: string, options: { checksum?: string }) => {
+      const names = await interruptible((signal) =>
+        importCaches(resolve(file), options.checksum ?? null, {
+          ...dirs,
+          cache: cacheDirectory(dirs.env),
+          signal,
+        }),
+      );
+      for (const name of names) note(`taken in: ${name}`);
+    });
   return withExitCodes(command, { 0: 'all of it is in the cache', 1: 'it was refused; the message names the part' });
 }
 

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { CommandIO } from '../../lib/index.js';
 import { cancelRekeyJob, rekeyJob } from '../../operations/keys/rekey.js';
 import { rootTokenJob } from '../../operations/keys/root-token.js';
-import { type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
+import { asDayTwo, type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { recordToken } from '../login/token-origin.js';
 import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
@@ -41,14 +41,12 @@ export function rootCommand(io: CommandIO, input: ShareInput): Command {
       'read one share from standard input to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
     )
     .summary('enter a share to generate a root token');
-  return dayTwoOptions(command).action((name: string, options: DayTwoOptions) =>
-    runDayTwo(io, name, options, {
-      kind: 'keys-root',
-      prepare: async (environment, spec) => rootTokenJob(await personalShare(environment, spec, input)),
-      onResult: async ({ token }, environment) => {
-        if (token !== null) await recordToken(io, environment, token);
-      },
-      render: ({ given, required, token }) => token ?? renderTurn({ given, required }),
-    }),
-  );
+  return asDayTwo(io, command, () => ({
+    kind: 'keys-root',
+    prepare: async (environment, spec) => rootTokenJob(await personalShare(environment, spec, input)),
+    onResult: async ({ token }, environment) => {
+      if (token !== null) await recordToken(io, environment, token);
+    },
+    render: ({ given, required, token }) => token ?? renderTurn({ given, required }),
+  }));
 }

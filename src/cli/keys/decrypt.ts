@@ -14,7 +14,7 @@ import { peerSealShares } from '../../operations/keys/peer-seal.js';
 import { readShares } from '../../operations/keys/report.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { deployed } from '../day-two.js';
-import { runOrFail, withExitCodes } from '../exit.js';
+import { withExitCodes } from '../exit.js';
 
 interface Options {
   readonly key?: string;
@@ -36,14 +36,12 @@ export function decryptCommand(io: CommandIO): Command {
       new Option('--file <files...>', 'exported shares instead of those in the store').conflicts(['new', 'seal']),
     )
     .addHelpText('after', '\nUse: quorate keys decrypt prod | quorate keys root prod')
-    .action((name: string | undefined, options: Options) => {
+    .action(async (name: string | undefined, options: Options) => {
       if ((name === undefined) === (options.file === undefined))
         command.error('error: specify either an environment or --file');
-      return runOrFail(io, async () => {
-        if (io.interactive) throw onTerminal(name ?? 'ENV');
-        const shares = name === undefined ? await fromFiles(io, options) : [await ownShare(io, name, options)];
-        io.print(shares.join('\n'));
-      });
+      if (io.interactive) throw onTerminal(name ?? 'ENV');
+      const shares = name === undefined ? await fromFiles(io, options) : [await ownShare(io, name, options)];
+      io.print(shares.join('\n'));
     });
   return withExitCodes(command, { 0: 'the share was printed', 1: 'no matching private key, or failed' });
 }

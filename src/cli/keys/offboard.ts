@@ -19,7 +19,7 @@ import { type OffboardingContext, rotateAfter } from '../../operations/offboard/
 import { onMachines } from '../../operations/set-up/offboarding.js';
 import { administratorNames, administratorsFile, onCode } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
-import { type DayTwoOptions, dayTwoOptions, renderSteps, runOnDeployed } from '../day-two.js';
+import { type DayTwoOptions, dayTwoOptions, deployed, renderSteps } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { ownerOf, ownToken } from '../login/own-token.js';
 import { withSession } from '../login/session.js';
@@ -65,41 +65,40 @@ export function offboardCommand(io: CommandIO, input: ShareInput): Command {
     .option('--clients-ready', 'all clients trust the new CA', false)
     .option('--key <file>', 'your private key, if gpg does not have it')
     .option('--yes', "do not ask whether the person's access is removed", false);
-  return dayTwoOptions(command).action((name: string, person: string, options: Options) =>
-    runOnDeployed(io, name, async (deployed) => {
-      const { environment, spec } = deployed;
-      const record = withLogins(await offboardingOf(environment, spec, person, options.share), options);
-      const steps = STEPS.slice(STEPS.indexOf(record.next)).map((step) => ({ step, reason: REASONS[step] }));
-      const print = (json: object, text: string) => io.print(options.json ? JSON.stringify(json, null, 2) : text);
-      if (options.plan) return print({ environment: name, kind: 'keys-offboard', steps }, renderSteps(steps));
-      if (!(await readOffboarding(environment.store))) {
-        io.note(
-          `${renderSteps(steps)}\n\nFirst remove the access of ${record.person} to the servers, the store, the backups, the repository and the identity provider, and end their sessions. Otherwise they can read the new keys too. This command ends their logins to the cluster.`,
-        );
-        if (!options.yes) await confirm(io, name, 'the offboarding');
-      }
-      const context = {
-        ...deployed,
-        ...options,
-        progress: io.note,
-        listed: await listedAdministrators(io, name),
-        asAdministrator: administratorOf(io, name, deployed),
-        shareOf: await shareSource(io, input, deployed, options),
-      };
-      const rotate = () =>
-        interruptible((signal) =>
-          rotateAfter({ ...context, ...onMachines(environment, signal, io.note), signal }, record),
-        );
-      const awaited = await withDeployLock(() => environment, io.note, rotate);
-      const done = awaited.length === 0;
-      const todo = done ? [...(await exportForHandOut(io, deployed)), ...leftForPeople(spec)] : awaited;
-      if (done) await writeOffboarding(environment.store, null);
-      const title = done
-        ? `The keys that ${record.person} knew are replaced. What is left for people:`
-        : 'Not finished yet:';
-      print({ done, todo }, [`\n${title}`, ...todo.map((line) => `  ${line}`)].join('\n'));
-    }),
-  );
+  return dayTwoOptions(command).action(async (name: string, person: string, options: Options) => {
+    const opened = await deployed(io.cwd, name);
+    const { environment, spec } = opened;
+    const record = withLogins(await offboardingOf(environment, spec, person, options.share), options);
+    const steps = STEPS.slice(STEPS.indexOf(record.next)).map((step) => ({ step, reason: REASONS[step] }));
+    const print = (json: object, text: string) => io.print(options.json ? JSON.stringify(json, null, 2) : text);
+    if (options.plan) return print({ environment: name, kind: 'keys-offboard', steps }, renderSteps(steps));
+    if (!(await readOffboarding(environment.store))) {
+      io.note(
+        `${renderSteps(steps)}\n\nFirst remove the access of ${record.person} to the servers, the store, the backups, the repository and the identity provider, and end their sessions. Otherwise they can read the new keys too. This command ends their logins to the cluster.`,
+      );
+      if (!options.yes) await confirm(io, name, 'the offboarding');
+    }
+    const context = {
+      ...opened,
+      ...options,
+      progress: io.note,
+      listed: await listedAdministrators(io, name),
+      asAdministrator: administratorOf(io, name, opened),
+      shareOf: await shareSource(io, input, opened, options),
+    };
+    const rotate = () =>
+      interruptible((signal) =>
+        rotateAfter({ ...context, ...onMachines(environment, signal, io.note), signal }, record),
+      );
+    const awaited = await withDeployLock(() => environment, io.note, rotate);
+    const done = awaited.length === 0;
+    const todo = done ? [...(await exportForHandOut(io, opened)), ...leftForPeople(spec)] : awaited;
+    if (done) await writeOffboarding(environment.store, null);
+    const title = done
+      ? `The keys that ${record.person} knew are replaced. What is left for people:`
+      : 'Not finished yet:';
+    print({ done, todo }, [`\n${title}`, ...todo.map((line) => `  ${line}`)].join('\n'));
+  });
 }
 
 function withLogins(record: Offboarding, { login }: Options): Offboarding {

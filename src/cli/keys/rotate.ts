@@ -35,16 +35,10 @@ function rotateRoot(io: CommandIO, input: ShareInput, name: string, options: Day
     kind: 'keys-rotate-root',
     prepare: async (environment, spec) => {
       const which = spec.seal.type === 'shamir' ? 'pending' : 'in force';
-      const prepare = rotateRootJob(await personalShare(environment, spec, input, which));
-      return async (context, interrupted) => {
-        const job = await prepare(context, interrupted);
-        const conclude: typeof job.conclude = async (ctx) => {
-          const turn = await job.conclude(ctx);
-          if (turn.rotated) exposure = exposureDuring(turn.rotated, `quorate keys rotate ${name} --root`);
-          return turn;
-        };
-        return { ...job, conclude };
-      };
+      return rotateRootJob(await personalShare(environment, spec, input, which));
+    },
+    onResult: async ({ rotated }) => {
+      if (rotated) exposure = exposureDuring(rotated, `quorate keys rotate ${name} --root`);
     },
     render: (turn) => renderRoot(io, name, turn),
     failure: () => exposure,

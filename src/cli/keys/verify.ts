@@ -6,7 +6,6 @@ import { readSealedSnapshot, type SealedSnapshot, verifyShares } from '../../ope
 import { type ProofTurn, verifySharesJob } from '../../operations/keys/verify.js';
 import { recorded } from '../backup-record.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from '../day-two.js';
-import { EXIT, runCommand } from '../exit.js';
 import { personalShare, pipedShares, readShares, renderTurn, type ShareInput, sharesIn } from '../unseal/read-share.js';
 import { typedSealShares } from '../unseal/snapshot-shares.js';
 
@@ -32,8 +31,7 @@ export function verifyCommand(io: CommandIO, input: ShareInput): Command {
     .option('--seal-key <file>', "with --snapshot of a static seal: your copy of the store's working/keys/seal");
   return dayTwoOptions(command).action((name: string | undefined, options: Options) => {
     const { snapshot } = options;
-    if (snapshot !== undefined)
-      return runCommand(io, EXIT.failed, () => withSnapshot(io, input, name, snapshot, options));
+    if (snapshot !== undefined) return withSnapshot(io, input, name, snapshot, options);
     if (name === undefined) command.error("error: missing required argument 'environment', or --snapshot");
     if (options.sealKey !== undefined) command.error('error: --seal-key needs --snapshot');
     return withCluster(io, input, name, options);
@@ -68,7 +66,7 @@ async function withSnapshot(
   name: string | undefined,
   file: string,
   { json, sealKey }: Options,
-): Promise<number> {
+): Promise<void> {
   if (!json) io.note(`reading ${file}`);
   const snapshot = await readSealedSnapshot(resolve(io.cwd, file), sealKey && resolve(io.cwd, sealKey));
   const counts = await verifyShares(snapshot, await sharesFor(input, snapshot));
@@ -88,7 +86,6 @@ async function withSnapshot(
       ? JSON.stringify({ proven: true, file: path, seal, index, ...counts, recorded: isRecorded }, null, 2)
       : `verified: ${what} open ${basename(path)}, which is intact and ends at index ${index}`,
   );
-  return EXIT.done;
 }
 
 async function sharesFor(input: ShareInput, { fingerprint, threshold }: SealedSnapshot): Promise<readonly string[]> {

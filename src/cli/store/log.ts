@@ -3,7 +3,7 @@ import { environmentOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { visible } from '../../schema/index.js';
 import { currentHolder, type JournalEntry, readHistory, WHOLE } from '../../state/index.js';
-import { environmentCommand, runOrFail, withExitCodes } from '../exit.js';
+import { environmentCommand, withExitCodes } from '../exit.js';
 
 /** `quorate store log ENV`: who did what, from the journal. */
 export function storeLogCommand(io: CommandIO): Command {
@@ -11,16 +11,14 @@ export function storeLogCommand(io: CommandIO): Command {
     .description('list the operations in the journal: when, who, what, and the result')
     .option('--last <count>', 'number of operations, counted from the newest', count, 20)
     .option('--json', 'print them as JSON', false)
-    .action((name: string, { last, json }: { last: number; json: boolean }) =>
-      runOrFail(io, async () => {
-        const { store } = environmentOf(io.cwd, name);
-        const running = (await currentHolder(store))?.operation;
-        const operations = (await readHistory(store, last)).flatMap((entries) => operationOf(entries, running));
-        if (json) io.print(JSON.stringify({ operations }, null, 2));
-        else if (operations.length === 0) io.note(`${name}: no operation was recorded yet`);
-        else io.print(table(operations));
-      }),
-    );
+    .action(async (name: string, { last, json }: { last: number; json: boolean }) => {
+      const { store } = environmentOf(io.cwd, name);
+      const running = (await currentHolder(store))?.operation;
+      const operations = (await readHistory(store, last)).flatMap((entries) => operationOf(entries, running));
+      if (json) io.print(JSON.stringify({ operations }, null, 2));
+      else if (operations.length === 0) io.note(`${name}: no operation was recorded yet`);
+      else io.print(table(operations));
+    });
   return withExitCodes(command, { 0: 'listed', 1: 'the store cannot be read' });
 }
 

@@ -1,5 +1,6 @@
-import type { Command } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import { onTestFinished } from 'vitest';
+import { EXIT, printError } from '../../../src/cli/exit.js';
 import type { CommandIO } from '../../../src/lib/terminal.js';
 
 /** Output and exit code of a command. */
@@ -29,8 +30,19 @@ export async function call(
   onTestFinished(() => {
     process.exitCode = before;
   });
+  const exitCode = await exitCodeOf((await make(io)).exitOverride(), args, io.note);
+  return { exitCode, stdout: printed.join(''), stderr: noted.join('') };
+}
+
+/** Runs a command, and treats its error as `quorate` does. Wrong usage is thrown. */
+export async function exitCodeOf(command: Command, args: readonly string[], note: CommandIO['note']) {
   process.exitCode = undefined;
-  const command = await make(io);
-  await command.exitOverride().parseAsync([...args], { from: 'user' });
-  return { exitCode: process.exitCode, stdout: printed.join(''), stderr: noted.join('') };
+  try {
+    await command.parseAsync([...args], { from: 'user' });
+    return process.exitCode ?? EXIT.done;
+  } catch (error) {
+    if (error instanceof CommanderError) throw error;
+    printError(error, note);
+    return EXIT.failed;
+  }
 }

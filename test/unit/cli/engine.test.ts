@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { engineCommand } from '../../../src/cli/engine.js';
+import { exitCodeOf } from '../../support/cli/called.js';
 import { ReleaseSite, sha256 } from '../../support/engine/acquire/release-site.js';
 import { Workspace } from '../../support/engine/acquire/workspace.js';
 
@@ -36,8 +37,7 @@ async function quorateEngine(...args: string[]): Promise<unknown> {
     print: (l: string) => printed.push(l),
     note: (l: string) => noted.push(l),
   };
-  await engineCommand(context).parseAsync(args, { from: 'user' });
-  return process.exitCode;
+  return await exitCodeOf(engineCommand(context), args, context.note);
 }
 
 test('add records a signed release, with progress on standard error and the result on standard output', async () => {

@@ -6,6 +6,7 @@ import { renameCommand } from '../../../src/cli/rename.js';
 import { writeSpec } from '../../../src/cluster/index.js';
 import { environmentOf } from '../../../src/environment/project.js';
 import { Engine, HaCluster, Platform } from '../../../src/index.js';
+import { exitCodeOf } from '../../support/cli/called.js';
 import { projectWith } from '../../support/cli/project.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
 
@@ -16,8 +17,7 @@ async function project(...deployed: string[]) {
   const rename = async (...names: string[]) => {
     const notes: string[] = [];
     const note = (text: string) => void notes.push(text);
-    await renameCommand({ cwd, note, print: note, env: {} } as never).parseAsync(names, { from: 'user' });
-    process.exitCode = undefined;
+    await exitCodeOf(renameCommand({ cwd, note, print: note, env: {} } as never), names, note);
     return notes.join('\n');
   };
   const file = join(cwd, 'cdktf.json');
