@@ -1,15 +1,16 @@
 // The part of the store that a restored environment continues with. Only a threshold of kits decrypts it.
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { type ClusterSpec, runtimeConfigurationOf } from '../../cluster/index.js';
 import { type EntryIn, FileSigner, SealedStore, sealedEntry } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 import { credentialsIdOf, masterFingerprints } from '../../schema/index.js';
+import { decrypted } from '../../snapshots/index.js';
 import { decodeJson, isStoreKey } from '../../state/index.js';
 import type { CurrentShares } from '../backup/records.js';
 
 const CIPHER = 'aes-256-gcm';
-const [NONCE_BYTES, TAG_BYTES] = [12, 16];
+const NONCE_BYTES = 12;
 const CREDENTIALS = 'working/keys/seal-credentials-';
 /** The document with the keys of a static seal. */
 export const STATIC_KEYS = 'working/keys/seal';
@@ -67,12 +68,9 @@ export function encryptExtract(extract: StoreExtract, key: Uint8Array): string {
 
 /** Undefined with any other key. */
 export function decryptExtract(text: string, key: Uint8Array): StoreExtract | undefined {
-  const bytes = Buffer.from(text, 'base64');
+  const plain = decrypted(Buffer.from(text, 'base64'), key);
   try {
-    const cipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-    cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
-    const plain = Buffer.concat([cipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]);
-    return decodeJson(storeExtract, plain, 'the extract of the kits');
+    return plain && decodeJson(storeExtract, plain, 'the extract of the kits');
   } catch {
     return undefined;
   }
