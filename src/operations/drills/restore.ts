@@ -4,6 +4,7 @@ import {
   addressOf,
   assertLed,
   assertSecretsSaved,
+  type Convergence,
   confirmedKeys,
   ensureLocalOrNewer,
   findStored,
@@ -18,11 +19,9 @@ import { waitUntil } from '../../lib/index.js';
 import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
-import type { Job, JobStep, Preparation } from '../job/job.js';
+import { type Job, type JobStep, jobEndingWith, type Preparation } from '../job/job.js';
 import { locationOf } from '../secrets/stored.js';
 import { keepDrill, type RestoreDrill } from './restore-record.js';
-
-type RunContext = Parameters<Job<RestoreDrill>['steps'][number]['run']>[0];
 
 /**
  * Restores the newest snapshot into a single engine that can only reach the seal, checks that everything is there, and
@@ -45,7 +44,6 @@ export function restoreDrillJob(
     const isOld = manifest === undefined || canary === null || Date.parse(manifest.taken) < Date.parse(canary.planted);
     // Get the shares first: a drill that cannot unseal must not begin. An older snapshot needs the shares of that time.
     const shares = await sharesForCopy({ access, spec }, isOld ? undefined : manifest);
-    let drill: RestoreDrill | undefined;
     const planting: JobStep = {
       step: { type: 'plant-canary' },
       reason: 'the drill looks for this marker after the restore; it is a policy that allows nothing',
@@ -62,10 +60,10 @@ export function restoreDrillJob(
         manifest = await snapshot(ctx, 'manual', 'for a restore drill');
       },
     };
-    const drilling: JobStep = {
-      step: { type: 'restore-fenced', snapshot: isOld ? null : (manifest?.id ?? null) },
+    const drilling = {
+      step: { type: 'restore-fenced', snapshot: isOld ? null : (manifest?.id ?? null) } as const,
       reason: 'the copy has to serve all of its data; it can reach only the seal',
-      run: async (ctx) => {
+      run: async (ctx: Convergence) => {
         if (!manifest || !canary) throw new Error('a snapshot with the canary is there once the steps before have run');
         // The snapshot may be older than what the cluster is about to lose.
         await assertSecretsSaved(ctx);
@@ -73,19 +71,14 @@ export function restoreDrillJob(
         if (fromCopy) await downloadCopy(ctx, environment, manifest);
         const held = await ensureLocalOrNewer(access, manifest);
         const opening = held.id === manifest.id ? shares : await sharesForCopy(ctx, held);
-        drill = await exercise(ctx, environment, canary, { manifest: held, shares: opening });
+        const drill = await exercise(ctx, environment, canary, { manifest: held, shares: opening });
         await keepDrill(store, drill);
-        if (keepsCopy || local.includes(held.id)) return;
+        if (keepsCopy || local.includes(held.id)) return drill;
         if ((await findStored(access, held.id)).machines.length > 0) await access.snapshots.remove(held.id);
+        return drill;
       },
     };
-    return {
-      steps: [...(canary === null ? [planting] : []), ...(isOld ? [taking] : []), drilling],
-      conclude: async () => {
-        if (drill) return drill;
-        throw new Error('the drill has a result once its step has run');
-      },
-    };
+    return jobEndingWith(drilling, [...(canary === null ? [planting] : []), ...(isOld ? [taking] : [])]);
   };
 }
 
@@ -93,7 +86,7 @@ export function restoreDrillJob(
 const COPY_MS = 90_000;
 
 /** Downloads a snapshot's copy, or compares it with the download that exists. @throws QuorateError `QRT-DRILL` */
-async function downloadCopy({ spec, signal }: RunContext, environment: Environment, manifest: SnapshotManifest) {
+async function downloadCopy({ spec, signal }: Convergence, environment: Environment, manifest: SnapshotManifest) {
   const { snapshots, name } = environment;
   const { id, size, sha256 } = manifest;
   const failure = (why: string) =>
@@ -115,7 +108,7 @@ async function downloadCopy({ spec, signal }: RunContext, environment: Environme
 }
 
 async function exercise(
-  ctx: RunContext,
+  ctx: Convergence,
   environment: Environment,
   canary: PlantedCanary,
   request: CopyRequest,

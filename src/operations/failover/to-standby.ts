@@ -2,6 +2,7 @@ import {
   adoptPeerSeal,
   availableShares,
   type ClusterSpec,
+  type Convergence,
   copyStored,
   ExternalCheck,
   externalLines,
@@ -42,8 +43,6 @@ export interface FailedOver {
   /** Milliseconds from the start of this command until every voter was verified. */
   readonly rto_ms: number;
 }
-
-type RunContext = Parameters<JobStep['run']>[0];
 
 /**
  * Moves the cluster of one environment to the waiting machines of another: restores its newest snapshot into one of
@@ -164,7 +163,7 @@ async function hasArrived(context: JobContext, { observed }: PlanContext, firstN
   return report?.hasData === true && (await throwawayOn(context, firstNode)) === null;
 }
 
-async function restoreInto(ctx: RunContext, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
+async function restoreInto(ctx: Convergence, { keys }: Origin, manifest: SnapshotManifest | null): Promise<void> {
   const gone = await lostCluster(ctx, await readPlanContext(ctx), []);
   if (gone === null || manifest === null) throw new Error('waiting machines are empty and have keys by now');
   for (const [node, operation] of gone.leftovers) await discardThrowaway(ctx, node, operation);
@@ -173,7 +172,7 @@ async function restoreInto(ctx: RunContext, { keys }: Origin, manifest: Snapshot
 
 async function lastSnapshot(
   { environment, spec }: Origin,
-  { signal, progress }: RunContext,
+  { signal, progress }: Convergence,
 ): Promise<SnapshotManifest> {
   return await operate(environment, 'failover', signal, async ({ lock, signal: aborted }) =>
     withCluster(environment, spec, (access) =>
@@ -183,7 +182,7 @@ async function lastSnapshot(
 }
 
 /** Halts the old engines, so that none starts again by itself, and allows their machines to be destroyed. */
-async function stopAll({ environment, reached }: Origin, { signal }: RunContext): Promise<void> {
+async function stopAll({ environment, reached }: Origin, { signal }: Convergence): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     for (const id of reached) await (await environment.agent(id)).recover('halted');
     await new OpStateStore(environment.store, () => lock.assertHeld()).update((opState) => ({
@@ -194,7 +193,7 @@ async function stopAll({ environment, reached }: Origin, { signal }: RunContext)
 }
 
 /** Records where the cluster has moved: the old environment never serves again, even if it is deployed by mistake. */
-async function noteMoved({ environment }: Origin, to: Environment, { signal }: RunContext): Promise<void> {
+async function noteMoved({ environment }: Origin, to: Environment, { signal }: Convergence): Promise<void> {
   await operate(environment, 'failover', signal, async ({ lock }) => {
     await new OpStateStore(environment.store, () => lock.assertHeld()).update((opState) => ({
       ...opState,

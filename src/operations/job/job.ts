@@ -25,6 +25,24 @@ export interface Job<R> {
  */
 export type Preparation<R> = (context: JobContext, interrupted: readonly StepRecord[]) => Promise<Job<R>>;
 
+/** A job whose result is what its last step returns. */
+export function jobEndingWith<R>(
+  last: Omit<JobStep, 'run'> & { run(ctx: Convergence): Promise<R> },
+  earlier: readonly JobStep[] = [],
+): Job<R> {
+  let ended: { readonly result: R } | undefined;
+  const run = async (ctx: Convergence) => {
+    ended = { result: await last.run(ctx) };
+  };
+  return {
+    steps: [...earlier, { ...last, run }],
+    conclude: async () => {
+      if (ended) return ended.result;
+      throw new Error('a job has a result once its last step has run');
+    },
+  };
+}
+
 /** Prepares under the lock, then runs step after step, each with its entries in the journal. */
 export async function runJob<R>(
   ctx: Convergence,

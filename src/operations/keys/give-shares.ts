@@ -2,7 +2,7 @@ import type { Convergence, JobContext } from '../../cluster/index.js';
 import { addressOf, assertLed, ceremonyEngine, contextOnceLed } from '../../cluster/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
-import type { Job } from '../job/job.js';
+import { type Job, jobEndingWith } from '../job/job.js';
 
 /**
  * A job with one step, which gives shares to an engine: one from a person, or in a lab as many as are needed.
@@ -14,23 +14,14 @@ export function shareGiving<R>(
   reason: string,
   give: (ctx: Convergence) => Promise<R>,
 ): Job<R> {
-  let turn: { readonly result: R } | undefined;
-  return {
-    steps: [
-      {
-        step: { type: 'give-shares', shares: shares.length },
-        reason,
-        run: async (ctx) => {
-          await ctx.lock.assertHeld();
-          turn = { result: await give(ctx) };
-        },
-      },
-    ],
-    conclude: async () => {
-      if (turn) return turn.result;
-      throw new Error('shares were given once the step has run');
+  return jobEndingWith({
+    step: { type: 'give-shares', shares: shares.length },
+    reason,
+    run: async (ctx) => {
+      await ctx.lock.assertHeld();
+      return await give(ctx);
     },
-  };
+  });
 }
 
 /** The leader, and clients for it without a token: what a quorum of shares can do needs none. */

@@ -9,7 +9,7 @@ import {
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import { ClusterCopy, sharesForCopy } from '../../sandbox/index.js';
-import type { Job, Preparation } from '../job/job.js';
+import { type Job, jobEndingWith, type Preparation } from '../job/job.js';
 import { diffSecrets, noAccess, restoreSecrets, type SecretDiff, type SecretRestore, type Sides } from './compare.js';
 import { type Mounted, mountedAt } from './mounted.js';
 
@@ -52,30 +52,21 @@ function secretJob<R>(
     const { manifest } = await chooseSnapshot(context, await readPlanContext(context), snapshot, entry.cluster_id);
     // Get the shares first: a job that cannot unseal the copy must not begin.
     const shares = await sharesForCopy(context, manifest);
-    let result: R | undefined;
-    return {
-      steps: [
-        {
-          step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
-          reason: 'it is opened in a copy that can reach only the seal; nothing else in the cluster is changed',
-          run: async (ctx) => {
-            const copy = await ClusterCopy.restore(ctx, environment, { manifest, shares });
-            try {
-              const cluster = await clientOf(ctx, token);
-              const isMounted = (mounted: Mounted) => isThere(ctx, mounted);
-              const { id, taken } = manifest;
-              result = await copy.asReader((restored) => act({ restored, cluster, snapshot: id, taken, isMounted }));
-            } finally {
-              await copy.close();
-            }
-          },
-        },
-      ],
-      conclude: async () => {
-        if (result !== undefined) return result;
-        throw new Error('there is a result once the step has run');
+    return jobEndingWith({
+      step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
+      reason: 'it is opened in a copy that can reach only the seal; nothing else in the cluster is changed',
+      run: async (ctx) => {
+        const copy = await ClusterCopy.restore(ctx, environment, { manifest, shares });
+        try {
+          const cluster = await clientOf(ctx, token);
+          const isMounted = (mounted: Mounted) => isThere(ctx, mounted);
+          const { id, taken } = manifest;
+          return await copy.asReader((restored) => act({ restored, cluster, snapshot: id, taken, isMounted }));
+        } finally {
+          await copy.close();
+        }
       },
-    };
+    });
   };
 }
 

@@ -16,7 +16,7 @@ import type { Environment } from '../../environment/index.js';
 import { assertUsable, ClusterCopy } from '../../sandbox/index.js';
 import { onCode, QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
 import { who } from '../../state/index.js';
-import type { Job, JobStep, Preparation } from '../job/job.js';
+import { type Job, type JobStep, jobEndingWith, type Preparation } from '../job/job.js';
 
 /**
  * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone permanently. It is taken
@@ -40,7 +40,6 @@ export function escrowJob(
     assertUsable(runtimeConfigurationOf(spec).seal);
     let shares = await sharesOfLab(access);
     let source: SnapshotManifest | undefined;
-    let taken: SnapshotManifest | undefined;
     const asking: JobStep = {
       step: { type: 'ask-for-shares', threshold, of: all },
       reason: 'they will unseal the escrow snapshot; until then they stay in the memory of this process',
@@ -48,30 +47,22 @@ export function escrowJob(
         shares = await ask(threshold);
       },
     };
-    const steps: JobStep[] = [
-      {
-        step: { type: 'take-snapshot', verify: false },
-        reason: "the escrow snapshot needs the cluster's current data",
-        run: async (ctx) => {
-          source = await snapshot(ctx, 'manual', 'for one in escrow');
-        },
-      },
-      {
-        step: { type: 'reseal-copy' },
-        reason: `the key shares alone unseal that snapshot, even if ${seal} is lost; the cluster is not changed`,
-        run: async (ctx) => {
-          if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
-          taken = await movedToShamir(ctx, environment, source, shares);
-        },
-      },
-    ];
-    return {
-      steps: shares === null ? [asking, ...steps] : steps,
-      conclude: async () => {
-        if (taken) return taken;
-        throw new Error('a snapshot is in escrow once the steps have run');
+    const taking: JobStep = {
+      step: { type: 'take-snapshot', verify: false },
+      reason: "the escrow snapshot needs the cluster's current data",
+      run: async (ctx) => {
+        source = await snapshot(ctx, 'manual', 'for one in escrow');
       },
     };
+    const resealing = {
+      step: { type: 'reseal-copy' } as const,
+      reason: `the key shares alone unseal that snapshot, even if ${seal} is lost; the cluster is not changed`,
+      run: async (ctx: StepContext) => {
+        if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
+        return await movedToShamir(ctx, environment, source, shares);
+      },
+    };
+    return jobEndingWith(resealing, shares === null ? [asking, taking] : [taking]);
   };
 }
 
