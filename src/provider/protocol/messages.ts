@@ -36,7 +36,6 @@ export interface ProviderCalls {
     response: Diagnosed & {
       provider: WireSchema;
       resource_schemas: Readonly<Record<string, WireSchema>>;
-      data_source_schemas?: Readonly<Record<string, WireSchema>>;
       server_capabilities: { plan_destroy: boolean; get_provider_schema_optional: boolean };
     };
   };
@@ -81,14 +80,6 @@ export interface ProviderCalls {
   };
 }
 
-/** Calls for data sources. Terraform makes none of them when a provider's schema has no data sources. */
-interface DataSourceCalls {
-  ValidateDataResourceConfig: { request: Typed & { config: DynamicValue }; response: Diagnosed };
-  ReadDataSource: { request: Typed & { config: DynamicValue }; response: Diagnosed & { state?: DynamicValue } };
-}
-
-type Calls = ProviderCalls & Partial<DataSourceCalls>;
-
 /** What a call may use beside its request. */
 export interface CallContext {
   /**
@@ -108,10 +99,10 @@ export interface CallContext {
 
 /** A provider, as the protocol server sees it: one function per call. */
 export type ProviderService = {
-  readonly [K in keyof Calls]: (
-    request: NonNullable<Calls[K]>['request'],
+  readonly [K in keyof ProviderCalls]: (
+    request: ProviderCalls[K]['request'],
     context: CallContext,
-  ) => Promise<NonNullable<Calls[K]>['response']>;
+  ) => Promise<ProviderCalls[K]['response']>;
 };
 
 /** One step of an attribute's path: a member's name, a map's key, or a list's index. */
