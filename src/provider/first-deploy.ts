@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type ClusterSpec, readSpec } from '../cluster/index.js';
 import { ClientAccess } from '../drivers/index.js';
+import { tryParseJson } from '../lib/index.js';
 import { assertNotRunning, type Endpoint } from '../operations/deploy/existing-cluster.js';
 import { assertMayBegin, type FirstDeploy } from '../operations/deploy/first-deploy.js';
 import { checkStoreIsDurable } from '../operations/deploy/store-check.js';
@@ -112,12 +113,9 @@ const seed = z.looseObject({ virtual_ip: z.unknown().optional(), balancer: z.unk
 /** Notes how clients will reach the cluster, from the JSON that a planned machine boots with. */
 export function noteEndpoint(provider: Deployment, environment: unknown, json: unknown): void {
   if (typeof environment !== 'string' || typeof json !== 'string') return;
-  try {
-    const { virtual_ip, balancer } = seed.parse(JSON.parse(json));
-    if (!balancer) provider.hasVirtualIp.set(environment, Boolean(virtual_ip));
-  } catch {
-    // The machine's create reports what is wrong with it.
-  }
+  // The machine's create reports what is wrong with a seed.
+  const known = seed.safeParse(tryParseJson(json)).data;
+  if (known && !known.balancer) provider.hasVirtualIp.set(environment, Boolean(known.virtual_ip));
 }
 
 function credentialsOf({ seal }: Context['config']): string | undefined {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { recordApply } from '../environment/index.js';
-import type { CommandIO } from '../lib/index.js';
+import { type CommandIO, tryParseJson } from '../lib/index.js';
 import { type PlanMask, planMaskOf } from '../review/index.js';
 import { APPROVED_BY, PROGRESS_FILE, type RunOptions, runVariables } from '../schema/index.js';
 import { Heartbeat } from './heartbeat.js';
@@ -231,12 +231,7 @@ export function showStop(view: ApplyView, address: string, action: string, error
 
 /** Parses an event of Terraform's JSON log; null for the plain lines that Terraform prints before that log begins. */
 function eventOf(line: string): z.output<typeof event> | null {
-  if (!line.startsWith('{')) return null;
-  try {
-    return event.parse(JSON.parse(line));
-  } catch {
-    return null;
-  }
+  return event.safeParse(tryParseJson(line)).data ?? null;
 }
 
 function diagnosticText({ severity, summary, detail, address }: z.output<typeof diagnostic>, mask: PlanMask): string {

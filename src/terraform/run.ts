@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { execa } from 'execa';
 import * as z from 'zod';
-import { passwordAccess } from '../lib/index.js';
+import { passwordAccess, tryParseJson } from '../lib/index.js';
 import { EXEC_ENVIRONMENT, isBefore, maskShapes, QuorateError, STACK_UNLOCK } from '../schema/index.js';
 import { stateErrorIn, stateWrapper } from './shared-state.js';
 
@@ -202,11 +202,7 @@ const versionOutput = z.object({ terraform_version: z.string() });
 export async function terraformVersion(binary = terraformBinary()): Promise<string | null> {
   const env = { CHECKPOINT_DISABLE: '1' };
   const asked = await execa(binary, ['version', '-json'], { env, reject: false, stdin: 'ignore' });
-  try {
-    return versionOutput.parse(JSON.parse(asked.stdout ?? '')).terraform_version;
-  } catch {
-    return null;
-  }
+  return versionOutput.safeParse(tryParseJson(asked.stdout ?? '')).data?.terraform_version ?? null;
 }
 
 /**
