@@ -176,7 +176,6 @@ export type FindingArea = z.infer<typeof findingArea>;
 
 /** Who accepted a finding, why, and until when (ISO date). */
 export const acknowledgement = z.object({ reason: safeText, by: safeText.nullable(), expires: z.string() });
-export type Acknowledgement = z.infer<typeof acknowledgement>;
 
 /** Something that a reviewer should know, with a stable code that is documented in docs/reference/findings.md. */
 export const finding = z.object({

@@ -21,23 +21,25 @@ export function grantText(
   if (roles.size === 0) return undefined;
   const referred = around.referredName(raw, Object.keys(grant.who));
   const who = new Set(pairs.flatMap(({ who: one = referred }) => (one === undefined ? [] : [named(one)])));
-  const location = locationOf(raw, values, grant, around);
+  const location = locationOf(raw, values, grant, around, masker);
   return say`${listed([...roles], 3)}${who.size === 0 ? say`` : say` for ${listed([...who], 3)}`}${
-    location === undefined ? say`` : say` on ${masker.text(location)}`
+    location === undefined ? say`` : say` on ${location}`
   }`;
 }
 
-function locationOf(
+/** Where the role is valid: `project shop`, `resource group logs`; undefined when the plan does not tell it. */
+export function locationOf(
   raw: ResourceChange,
   values: unknown,
   { where, within = {} }: Grant,
   around: Surroundings,
-): string | undefined {
+  masker: Masker,
+): SafeText | undefined {
   for (const [name, kind] of Object.entries({ ...where, ...within })) {
     const [text] = textsIn(values, [name]);
-    if (text !== undefined) return name === 'scope' ? azureScopeName(text) : `${kind} ${text}`.trim();
-    const referred = around.referredName(raw, [name]);
-    if (referred !== undefined) return `${kind} ${referred}`.trim();
+    if (text !== undefined && name === 'scope') return masker.text(azureScopeName(text));
+    const found = text ?? around.referredName(raw, [name]);
+    if (found !== undefined) return masker.text(kind ? `${kind} ${found}` : found);
   }
   return undefined;
 }

@@ -91,7 +91,6 @@ export const actionInvocation = z.object({
     .object({ triggering_resource_address: z.string().nullish(), action_trigger_event: z.string().nullish() })
     .nullish(),
 });
-export type ActionInvocation = z.infer<typeof actionInvocation>;
 
 const deferredChange = z.object({ reason: z.string().nullish(), resource_change: resourceChange });
 export type DeferredChange = z.infer<typeof deferredChange>;

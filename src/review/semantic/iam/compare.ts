@@ -16,7 +16,6 @@ export interface PolicyComparison {
   /** Statements that are on one side only, as written. */
   readonly removed: readonly Statement[];
   readonly added: readonly Statement[];
-  readonly denyRemoved: boolean;
   /** New permissions with a wildcard in their action, or on every resource. */
   readonly wildcards: readonly Statement[];
   readonly principalsChanged: boolean;
@@ -36,7 +35,6 @@ export function comparePolicies(before: readonly Statement[], after: readonly St
     lost,
     removed,
     added,
-    denyRemoved: deniedLost.length > 0,
     wildcards: allowedNew.filter(isWild),
     principalsChanged: canonical(principals(before)) !== canonical(principals(after)),
   };

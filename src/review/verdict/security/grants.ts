@@ -1,8 +1,8 @@
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
+import { locationOf } from '../../naming/grant.js';
 import type { ResourceChange } from '../../plan/format.js';
-import { azureScopeName } from '../../semantic/iam/azure.js';
 import { bindingsOf } from '../../semantic/iam/google.js';
 import {
   actsAsOthers,
@@ -74,24 +74,6 @@ function isAwaited({ change }: ResourceChange, { roles }: Grant): boolean {
 function readable(role: string, around: Surroundings): string {
   const name = readableRole(role);
   return name === role ? (around.nameOf(role) ?? role) : name;
-}
-
-/** Where the role is valid: `project shop`, `resource group logs`; undefined when the plan does not tell it. */
-function locationOf(
-  raw: ResourceChange,
-  values: unknown,
-  { where, within = {} }: Grant,
-  around: Surroundings,
-  masker: Masker,
-): SafeText | undefined {
-  const kinds = { ...where, ...within };
-  for (const name of Object.keys(kinds)) {
-    const [text] = textsIn(values, [name]);
-    const found =
-      text === undefined ? around.referredName(raw, [name]) : name === 'scope' ? azureScopeName(text) : text;
-    if (found !== undefined) return masker.text(kinds[name] ? `${kinds[name]} ${found}` : found);
-  }
-  return undefined;
 }
 
 function titleOf(
