@@ -56,11 +56,6 @@ export class AzurePlatform extends CloudPlatform {
   }
 
   /** @internal */
-  get baseControl(): 'none' | 'release' {
-    return this.props.image ? 'none' : 'release';
-  }
-
-  /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, snapshots, deletionProtection: isProtected } = request;
     const { subscription, region, resourceGroup = `quorate-${environment}` } = this.props;

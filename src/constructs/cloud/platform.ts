@@ -45,13 +45,19 @@ export abstract class CloudPlatform implements Platform {
   readonly imageRecipe = STOCK_RECIPE;
   readonly architecture: 'amd64' | 'arm64';
   /** @internal */
+  readonly baseControl: 'none' | 'release';
+  /** @internal */
   protected readonly cidr: string;
   /** @internal */
   protected readonly access: Access;
   readonly #uniqueName: string | undefined;
 
   protected constructor(
-    props: CloudPlatformProps & { readonly subnet?: unknown; readonly reach?: readonly ReachProps[] },
+    props: CloudPlatformProps & {
+      readonly subnet?: unknown;
+      readonly reach?: readonly ReachProps[];
+      readonly image?: string;
+    },
     readonly zones: readonly string[],
   ) {
     const {
@@ -89,6 +95,7 @@ export abstract class CloudPlatform implements Platform {
       );
     }
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
+    this.baseControl = props.image ? 'none' : 'release';
     this.cidr = cidr;
     this.access = { operators, members: [cidr], balancers: clients };
     this.#uniqueName = uniqueName;

@@ -63,11 +63,6 @@ export class GooglePlatform extends CloudPlatform {
   }
 
   /** @internal */
-  get baseControl(): 'none' | 'release' {
-    return this.props.image ? 'none' : 'release';
-  }
-
-  /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, snapshots, port, deletionProtection: isProtected } = request;
     const { project, region, diskSize } = this.props;
