@@ -168,7 +168,7 @@ const declared = z.object({ policies: z.array(z.string()), auth_methods: z.array
 /** Names of what the stack has declared on the engine. Only these are removed there when they leave the stack. */
 type Declared = z.infer<typeof declared>;
 
-async function readDeclared(store: EnvironmentStore): Promise<Declared> {
+export async function readDeclared(store: EnvironmentStore): Promise<Declared> {
   return (await readDocument(store, DECLARED_KEY, declared)) ?? { policies: [], auth_methods: [] };
 }
 
