@@ -2,14 +2,16 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { processIdentity } from '../lib/index.js';
+import { processIdentity, tryParseJson } from '../lib/index.js';
 import {
   environmentName,
   imageDigest,
+  isNewerFormat,
   type MachineLimits,
   machineId,
   machineLimits,
   QuorateError,
+  writtenByNewer,
 } from '../schema/index.js';
 
 /** `machine.json`: what the driver knows about a machine that it created. Nothing in it is secret. */
@@ -73,7 +75,7 @@ interface RecordKind<T> {
 /**
  * A record from its file, or null when there is no such file.
  *
- * @throws QuorateError with the kind's code when it cannot be understood.
+ * @throws QuorateError with the kind's code when it cannot be understood; `QRT-OLDER-QUORATE`
  */
 export async function readRecord<T>(path: string, { of, schema, code }: RecordKind<T>): Promise<T | null> {
   let content: string;
@@ -85,8 +87,10 @@ export async function readRecord<T>(path: string, { of, schema, code }: RecordKi
     if (reason === 'ENOENT' || reason === 'ENOTDIR') return null;
     throw error;
   }
+  const record = tryParseJson(content);
+  if (isNewerFormat(record)) throw writtenByNewer(path);
   try {
-    return schema.parse(JSON.parse(content));
+    return schema.parse(record);
   } catch (error) {
     throw new QuorateError(
       code,

@@ -2,7 +2,14 @@ import type { ClusterSpec } from '../cluster/index.js';
 import { SealedStore, storageCredentials } from '../custody/index.js';
 import { withOriginals } from '../object-storage/index.js';
 import { QuorateError, type SnapshotManifest, type SnapshotStorage } from '../schema/index.js';
-import { fetchCopy, newestCopy, ObjectCopies, type SnapshotCopies } from '../snapshots/index.js';
+import {
+  fetchCopy,
+  newestCopy,
+  ObjectCopies,
+  type OnNewer,
+  refuseNewer,
+  type SnapshotCopies,
+} from '../snapshots/index.js';
 import type { Environment } from './environment.js';
 import { STORAGE_TOKENS } from './open-store.js';
 
@@ -42,7 +49,14 @@ export async function fetchSnapshot(
   copies: SnapshotCopies,
   id: string,
 ): Promise<SnapshotManifest> {
-  const manifest = id === 'latest' ? await newestCopy(copies) : await copyOf(copies, id);
+  const newer: string[] = [];
+  const onNewer = (one: string) => void newer.push(one);
+  const finding = id === 'latest' ? newestCopy(copies, onNewer) : copyOf(copies, id, onNewer);
+  const manifest = await finding.catch((error: unknown) => {
+    refuseNewer(id, null, newer);
+    throw error;
+  });
+  refuseNewer(id, manifest, newer);
   if (manifest === null) {
     const [newest] = await copies.list();
     throw new QuorateError(
@@ -55,10 +69,10 @@ export async function fetchSnapshot(
   return manifest;
 }
 
-async function copyOf(copies: SnapshotCopies, id: string): Promise<SnapshotManifest | null> {
+async function copyOf(copies: SnapshotCopies, id: string, onNewer: OnNewer): Promise<SnapshotManifest | null> {
   // A forged copy may have the id of a genuine one, under another kind.
   const named = (await copies.list()).filter((one) => id === one.id || id === `${one.kind}/${one.id}`);
-  const found = (await Promise.all(named.map((one) => copies.manifest(one)))).filter((one) => one !== null);
+  const found = (await Promise.all(named.map((one) => copies.manifest(one, onNewer)))).filter((one) => one !== null);
   if (found.length <= 1) return found[0] ?? null;
   throw new QuorateError(
     'QRT-SNAPSHOT-ALTERED',

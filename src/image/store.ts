@@ -1,5 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { onCode } from '../schema/index.js';
 import { imageDir } from './process/bake.js';
 import { type ImageCondition, inspectImage } from './process/verify.js';
 
@@ -11,6 +12,8 @@ export interface StoredImage {
 }
 
 const DIR = /^[0-9a-f]{64}$/;
+/** Such an image must not keep the others from being listed. */
+const OF_NEWER_QUORATE = { condition: 'damaged', reason: 'a newer Quorate wrote its manifest' } as const;
 
 /** Every image of the store, compared with its manifest. Drafts of running bakes are left out. */
 export async function listImages(images: string): Promise<StoredImage[]> {
@@ -19,7 +22,7 @@ export async function listImages(images: string): Promise<StoredImage[]> {
     names.map(async (name) => ({
       digest: `sha256:${name}`,
       path: join(images, name),
-      state: await inspectImage(join(images, name)),
+      state: await inspectImage(join(images, name)).catch(onCode(OF_NEWER_QUORATE, 'QRT-OLDER-QUORATE')),
     })),
   );
 }

@@ -13,7 +13,7 @@ import type {
   quoratePreflight,
   quorateService,
 } from '../schema/resources/index.js';
-import type { SnapshotDir } from '../snapshots/index.js';
+import type { OnNewer, SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore, SshLocation, StoreLocation } from '../state/index.js';
 import type { PlatformClient } from './client.js';
 import type { PlatformResources } from './resources/index.js';
@@ -294,7 +294,7 @@ export interface Remains {
 export interface Backups {
   readonly location: string;
   /** Newest first. */
-  list(): Promise<readonly SnapshotManifest[]>;
+  list(onNewer?: OnNewer): Promise<readonly SnapshotManifest[]>;
   archive(manifest: SnapshotManifest): Promise<Readable>;
   /**
    * Keeps all backups out of reach of the restored cluster's retention, and returns where. Can be repeated.

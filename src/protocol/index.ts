@@ -17,6 +17,7 @@ export * from './image.js';
 export * from './logs.js';
 export * from './machine-paths.js';
 export * from './names.js';
+export * from './newer-format.js';
 export * from './node-address.js';
 export * from './node-fault.js';
 export * from './observations.js';

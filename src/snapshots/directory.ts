@@ -12,6 +12,7 @@ import { tryParseJson } from '../lib/json.js';
 import { mapLimited } from '../lib/map-limited.js';
 import {
   hasCode,
+  isNewerFormat,
   onCode,
   QuorateError,
   type SnapshotManifest,
@@ -180,6 +181,11 @@ export class SnapshotDir {
 
   async has(id: string): Promise<boolean> {
     return typeof (await this.read(id)) === 'object';
+  }
+
+  /** Whether a snapshot is among the damaged ones only because a newer Quorate wrote its manifest. */
+  async hasNewerFormat(id: string): Promise<boolean> {
+    return isNewerFormat(tryParseJson((await textOf(this.manifestOf(id)).catch(onCode('', ...UNREADABLE))) ?? ''));
   }
 
   /** Whether a node got this snapshot from another node, or from a workstation. */

@@ -10,7 +10,7 @@ import { assertLost, assertStillLost, membersIn, type Search } from '../../opera
 import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
 import type { Backups } from '../../platforms/index.js';
 import { reasonOf, type SnapshotManifest, sizeIn } from '../../schema/index.js';
-import { SnapshotDir } from '../../snapshots/index.js';
+import { refuseNewer, SnapshotDir } from '../../snapshots/index.js';
 import { privateDir } from '../../terraform/private-directory.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, deployed } from '../day-two.js';
@@ -113,8 +113,11 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
 
 async function download({ io, options: { snapshot }, newest }: Run, backups: Backups, into: SnapshotDir) {
   io.note(`listing ${backups.location}`);
-  const listed = (await backups.list()).filter(({ cluster_id }) => cluster_id === newest.cluster_id);
+  const newer: string[] = [];
+  const readable = await backups.list((id) => newer.push(id));
+  const listed = readable.filter(({ cluster_id }) => cluster_id === newest.cluster_id);
   const manifest = listed.find(({ id }) => id === snapshot || snapshot === 'latest' || snapshot.endsWith('.snap'));
+  refuseNewer(snapshot, manifest, newer);
   if (!manifest) {
     const fix =
       listed.length > 0

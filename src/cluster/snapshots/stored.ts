@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '../../channel/index.js';
 import { hasCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
-import { isOrdinary, newestFirst, type SnapshotDir } from '../../snapshots/index.js';
+import { isOrdinary, newestFirst, refuseNewer, type SnapshotDir } from '../../snapshots/index.js';
 import type { ClusterAccess } from '../access.js';
 import { list } from '../plan/context.js';
 import { holdersAmong, manifestsOn, snapshotDisks } from './disks.js';
@@ -46,7 +46,8 @@ export async function storedSnapshots({ platform, snapshots }: Access): Promise<
 /**
  * The snapshot of this id, or for `latest` the newest that is not in escrow, wherever it is kept.
  *
- * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN`, naming the machines that could not be asked; `QRT-SNAPSHOT-BROKEN`
+ * @throws QuorateError `QRT-SNAPSHOT-UNKNOWN`, naming the machines that could not be asked; `QRT-SNAPSHOT-BROKEN`;
+ *   `QRT-OLDER-QUORATE`
  */
 export async function findStored(access: Access, id: string): Promise<StoredSnapshot> {
   const { kept, silent, damaged } = await storedSnapshots(access);
@@ -55,6 +56,7 @@ export async function findStored(access: Access, id: string): Promise<StoredSnap
   // Ids begin with the time.
   const meant = damaged.findLast((one) => (id === 'latest' ? one > (latest?.manifest.id ?? '') : one === id));
   if (meant !== undefined) {
+    if (await access.snapshots.hasNewerFormat(meant)) refuseNewer(id, found?.manifest, [meant]);
     throw new QuorateError(
       'QRT-SNAPSHOT-BROKEN',
       `the manifest of snapshot ${meant} is damaged or cannot be read`,

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { sha256Of, writeFileAtomically } from '../../lib/index.js';
-import { type ImageManifest, imageManifest } from '../../schema/index.js';
+import { type ImageManifest, imageManifest, isNewerFormat, writtenByNewer } from '../../schema/index.js';
 
 const MANIFEST = 'manifest.json';
 /** Size, time and inode of the files when they were last hashed. */
@@ -47,9 +47,11 @@ export async function inspectImage(dir: string, { thorough = true, except }: Ins
   return { condition: 'intact', manifest };
 }
 
-/** The manifest of an image, unverified; null when there is no valid one. */
+/** The manifest of an image, unverified; null when there is no valid one. @throws QuorateError `QRT-OLDER-QUORATE` */
 export function readManifest(dir: string): ImageManifest | null {
-  return imageManifest.safeParse(readJson(join(dir, MANIFEST))).data ?? null;
+  const stored = readJson(join(dir, MANIFEST));
+  if (isNewerFormat(stored)) throw writtenByNewer(`the image in ${dir}`);
+  return imageManifest.safeParse(stored).data ?? null;
 }
 
 async function wrongFiles(dir: string, { files }: ImageManifest, except: Inspection['except']): Promise<string[]> {

@@ -22,7 +22,7 @@ export function inStorage(
   const copies = new ObjectCopies(storage, cluster, { credentials, view: withOriginals });
   return {
     location: copies.location,
-    list: () => allCopies(copies),
+    list: (onNewer) => allCopies(copies, undefined, onNewer),
     archive: (manifest) => copies.archive(manifest),
     preserve: async (restored, scratch) => {
       const kept = new ObjectCopies(storage, `${cluster}-${PRESERVED}`, { credentials });

@@ -1,4 +1,4 @@
-import { QuorateError } from '../../schema/index.js';
+import { isNewerFormat, QuorateError, writtenByNewer } from '../../schema/index.js';
 import { Masker } from '../mask/masker.js';
 import { type Review, review } from '../model.js';
 import { assertDepth } from '../plan/depth.js';
@@ -36,10 +36,11 @@ export function isReviewJson(json: unknown): boolean {
  * The file may come from somebody else, so everything that looks like a secret is masked again. Renderers escape the
  * texts as usual.
  *
- * @throws QuorateError `QRT-REVIEW-FILE` when the file is not a review of this version
+ * @throws QuorateError `QRT-REVIEW-FILE` when the file is not a review of this version; `QRT-OLDER-QUORATE`
  */
 export function toReview(json: unknown): Review {
   assertDepth(json);
+  if (isNewerFormat(json)) throw writtenByNewer('the review');
   const parsed = review.safeParse(masked(json, new Masker([])));
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];

@@ -1,5 +1,5 @@
 // How stored data of any release becomes what the current schemas expect (decision 082).
-import { QuorateError } from '../../protocol/index.js';
+import { writtenByNewer } from '../../protocol/index.js';
 
 /** A JSON object as it was stored, before any schema has checked it. */
 export type Stored = Readonly<Record<string, unknown>>;
@@ -23,11 +23,7 @@ export interface Format {
  */
 export function upgrade(format: Format, stored: Stored, version: number, name: string): Stored {
   if (version > format.version) {
-    throw new QuorateError(
-      'QRT-OLDER-QUORATE',
-      `${name} was written by a newer Quorate: it has schema version ${version}, and this one reads up to ${format.version}`,
-      'Do not edit or delete it. Pull the project and install its packages (`npm ci`), or install the latest Quorate.',
-    );
+    throw writtenByNewer(name, `it has schema version ${version}, and this one reads up to ${format.version}`);
   }
   const due = Object.entries(format.migrations).filter(([from]) => Number(from) >= version);
   return due.flatMap(([, migrations]) => migrations).reduce((data, migrate) => migrate(data), stored);

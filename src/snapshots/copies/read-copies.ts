@@ -1,7 +1,7 @@
 import { mapLimited } from '../../lib/map-limited.js';
 import { QuorateError, type SnapshotManifest } from '../../protocol/index.js';
 import type { SnapshotDir } from '../directory.js';
-import { nameOf, type SnapshotCopies, type StoredCopy } from './snapshot-copies.js';
+import { nameOf, type OnNewer, type SnapshotCopies, type StoredCopy } from './snapshot-copies.js';
 
 const LISTINGS = 5;
 
@@ -14,23 +14,24 @@ const LISTINGS = 5;
 export async function allCopies(
   copies: SnapshotCopies,
   leftOut?: (copy: StoredCopy) => void,
+  onNewer?: OnNewer,
 ): Promise<readonly SnapshotManifest[]> {
   const listed = await copies.list();
-  const found = await mapLimited(listed, (copy) => copies.manifest(copy));
+  const found = await mapLimited(listed, (copy) => copies.manifest(copy, onNewer));
   const invalid = new Set(listed.filter((_, index) => found[index] === null).map(nameOf));
   if (leftOut && invalid.size > 0) for (const copy of await copies.list()) if (invalid.has(nameOf(copy))) leftOut(copy);
   return found.filter((manifest) => manifest !== null);
 }
 
 /** The newest copy with a valid manifest, null where there is no copy. @throws QuorateError `QRT-SNAPSHOT-STORAGE` */
-export async function newestCopy(copies: SnapshotCopies): Promise<SnapshotManifest | null> {
+export async function newestCopy(copies: SnapshotCopies, onNewer?: OnNewer): Promise<SnapshotManifest | null> {
   const tried = new Set<string>();
   // A copy is deleted only after a newer one has come, which the next listing shows.
   for (let listing = 0; listing < LISTINGS; listing += 1) {
     const listed = await copies.list();
     if (listed.length === 0) return null;
     for (const copy of listed.filter((one) => !tried.has(nameOf(one)))) {
-      const manifest = await copies.manifest(copy);
+      const manifest = await copies.manifest(copy, onNewer);
       if (manifest !== null) return manifest;
       tried.add(nameOf(copy));
       if (listing === 0) break;

@@ -8,6 +8,9 @@ export type StoredCopy = Dated;
 /** Identifies a copy: ids are unique only as long as nobody forges one. */
 export const nameOf = ({ kind, id }: StoredCopy): string => `${kind}/${id}`;
 
+/** Is told the id of a copy whose manifest has the format of a newer Quorate. */
+export type OnNewer = (id: string) => void;
+
 /** The cause of a failed `put`, if something else has the name of the copy. */
 export class KeyTaken extends Error {}
 
@@ -26,7 +29,7 @@ export interface SnapshotCopies {
   /** Those with both an archive and a manifest, newest first. */
   list(): Promise<readonly StoredCopy[]>;
   /** Null when the copy was deleted after it was listed, and when the object is not a manifest of this copy. */
-  manifest(copy: StoredCopy): Promise<SnapshotManifest | null>;
+  manifest(copy: StoredCopy, onNewer?: OnNewer): Promise<SnapshotManifest | null>;
   archive(copy: StoredCopy): Promise<Readable>;
   /** Bytes of its archive, if the storage reports them. */
   size(copy: StoredCopy): Promise<number | undefined>;

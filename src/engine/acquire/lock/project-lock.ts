@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { textOf, writeFileAtomically } from '../../../lib/index.js';
-import { engineRelease, QuorateError, reasonOf } from '../../../schema/index.js';
+import { textOf, tryParseJson, writeFileAtomically } from '../../../lib/index.js';
+import { engineRelease, isNewerFormat, QuorateError, reasonOf, writtenByNewer } from '../../../schema/index.js';
 import { pluginRelease } from '../plugins/release.js';
 import { type LockEntry, readLock, sha256, vendorArtefact } from './lock-file.js';
 
@@ -43,7 +43,7 @@ export function projectLockPath(projectDir: string = process.cwd()): string {
 /**
  * The project's lock; empty if there is no such file.
  *
- * @throws QuorateError `QRT-ENGINE-LOCK` when the file cannot be read
+ * @throws QuorateError `QRT-ENGINE-LOCK` when the file cannot be read; `QRT-OLDER-QUORATE`
  */
 export function readProjectLock(projectDir?: string): ProjectLock {
   const path = projectLockPath(projectDir);
@@ -53,6 +53,7 @@ export function readProjectLock(projectDir?: string): ProjectLock {
     text = textOf(readFileSync(path), 'it');
     return projectLock.parse(JSON.parse(text));
   } catch (cause) {
+    if (isNewerFormat(tryParseJson(text))) throw writtenByNewer(path);
     throw new QuorateError(
       'QRT-ENGINE-LOCK',
       `${path} is not a valid lock file: ${defectOf(text, cause)}`,

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { HostShell } from '../../../drivers/index.js';
 import { quotedWord } from '../../../lib/index.js';
 import { copiesDirectory, type Host, type SnapshotManifest } from '../../../schema/index.js';
-import { manifestIn, newestFirst } from '../../../snapshots/index.js';
+import { manifestIn, newestFirst, type OnNewer } from '../../../snapshots/index.js';
 import type { Backups } from '../../platform.js';
 
 const MANIFEST_BYTES = 64 * 1024;
@@ -22,7 +22,7 @@ export function onBackupServer(host: Host, project: string, environment: string,
   }
   return {
     location: `${host.address}:${dir}`,
-    list: async () => manifestsListed(await run('list the backups', listingScript(dir))),
+    list: async (onNewer) => manifestsListed(await run('list the backups', listingScript(dir)), onNewer),
     archive: async (manifest) => Readable.from(pieces(manifest)),
     preserve: async ({ id }) => {
       const to = `${copiesDirectory(environment)}-before-restore-${id}`;
@@ -49,11 +49,11 @@ done`;
 }
 
 /** The manifests in that output, newest first. Of two copies with one id, the first to arrive is the genuine one. */
-export function manifestsListed(output: string): SnapshotManifest[] {
+export function manifestsListed(output: string, onNewer?: OnNewer): SnapshotManifest[] {
   const byId = new Map<string, SnapshotManifest>();
   for (const line of output.split('\n')) {
     const [, kind = '', id = '', text = ''] = /^(\w+)\/(\S+) (.*)$/s.exec(line) ?? [];
-    const manifest = manifestIn(text, { kind, id });
+    const manifest = manifestIn(text, { kind, id }, onNewer);
     if (manifest !== null && !byId.has(id)) byId.set(id, manifest);
   }
   return newestFirst([...byId.values()]);

@@ -117,6 +117,15 @@ test('a damaged manifest is named unless a replica is intact, and latest does no
   expect((await findStored(all, older.id)).manifest).toEqual(older);
 });
 
+test('a manifest of a newer format is refused, also as latest, and another snapshot is still found', async () => {
+  const all = access({});
+  const [older, newer] = [await keepIn(all.snapshots, 10), await keepIn(all.snapshots, 20)];
+  writeFileSync(all.snapshots.archiveOf(newer.id).replace(/snap$/, 'json'), JSON.stringify({ ...newer, schema: 2 }));
+  for (const id of ['latest', newer.id])
+    await expect(findStored(all, id)).rejects.toMatchObject({ code: 'QRT-OLDER-QUORATE' });
+  expect((await findStored(all, older.id)).manifest).toEqual(older);
+});
+
 test('a snapshot of many pieces arrives complete, and is not deleted while it is read', async () => {
   const a = await machine();
   const all = access({ 'a-1': a });

@@ -193,6 +193,12 @@ describe('the lock file', () => {
     expect(await readFile(lockFile(), 'utf8')).toBe(text);
   });
 
+  test('of a newer Quorate is refused, and is not overwritten', async () => {
+    await writeFile(lockFile(), '{"schema":2}');
+    await expect(lockEngine(BAO, options())).rejects.toMatchObject({ code: 'QRT-OLDER-QUORATE' });
+    expect(await readFile(lockFile(), 'utf8')).toBe('{"schema":2}');
+  });
+
   test("cannot bring a vendor's key", async () => {
     const { vendors } = JSON.parse(await readFile(join(workspace.enginesDir, 'lock.json'), 'utf8'));
     await writeFile(lockFile(), JSON.stringify({ schema: 1, vendors }));

@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { inspectImage, readManifest } from '../../../../src/image/index.js';
+import { inspectImage, listImages, readManifest } from '../../../../src/image/index.js';
 import type { ImageManifest } from '../../../../src/schema/index.js';
 import { assetsWith, sha256 } from '../../../support/image/assets.js';
 
@@ -41,6 +41,15 @@ describe('an inspection', () => {
         reason: `it is another image, sha256:${'0'.repeat(64)}`,
       });
     }
+  });
+
+  it('refuses the image of a newer Quorate, which a listing only names', async () => {
+    const own = image(SUMS);
+    const location = join(dirname(own), '0'.repeat(64));
+    renameSync(own, location);
+    writeFileSync(join(location, 'manifest.json'), '{"schema":2}');
+    await expect(inspectImage(location)).rejects.toMatchObject({ code: 'QRT-OLDER-QUORATE' });
+    expect(await listImages(dirname(own))).toMatchObject([{ state: { reason: expect.stringContaining('newer') } }]);
   });
 
   it('names each file that is not what the manifest says, missing ones too', async () => {

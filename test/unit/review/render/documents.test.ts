@@ -51,8 +51,12 @@ describe('the published model', () => {
   });
 
   it('refuses a file of another version, naming the place', () => {
-    const other = { ...(JSON.parse(renderJson(reviewReal('update'))) as object), schema: 2 };
+    const other = { ...(JSON.parse(renderJson(reviewReal('update'))) as object), schema: 0 };
     expect(() => parseReview(JSON.stringify(other))).toThrow(/schema/);
+  });
+
+  it('refuses a file of a newer Quorate', () => {
+    expect(() => parseReview('{"schema":2}')).toThrow('written by a newer Quorate');
   });
 });
 
