@@ -22,7 +22,6 @@ export const backgroundState = z.object({
   /** Why the agent cannot query the engine, and so knows only what the engine logs; null when it can. */
   unchecked: z.string().nullable(),
 });
-export type BackgroundState = z.infer<typeof backgroundState>;
 
 /** The CRLs of a PKI mount with this in its description are not checked for expiry. */
 export const NO_CRL = 'quorate=no-crl';

@@ -10,7 +10,6 @@ export const outwardProxy = z.object({
   /** Names, domains and networks that are reached directly, as `NO_PROXY` has them. */
   except: z.array(z.string().regex(/^[\w.*:/-]+$/, 'expected a name, a domain such as .example.net, or a network')),
 });
-export type OutwardProxy = z.infer<typeof outwardProxy>;
 
 export const logLevel = z.enum(['trace', 'debug', 'info', 'warn', 'error']);
 export const tlsVersion = z.enum(['tls12', 'tls13']);

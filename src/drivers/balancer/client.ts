@@ -19,15 +19,9 @@ export class BalancerClient {
     return this.#call('PUT', `/v1/targets/${id}`, { address }, signal);
   }
 
-  /** Begins to drain a target; can be repeated. See {@link drained}. */
+  /** Begins to drain a target; can be repeated. It is listed until its last connection has ended. */
   detach(id: string, signal?: AbortSignal): Promise<BalancerStatus> {
     return this.#call('DELETE', `/v1/targets/${id}`, undefined, signal);
-  }
-
-  /** Whether nothing goes to this target any more: it is not attached, and its last connection has ended. */
-  async drained(id: string, signal?: AbortSignal): Promise<boolean> {
-    const { targets } = await this.status(signal);
-    return !targets.some((target) => target.id === id);
   }
 
   async #call(method: 'GET' | 'PUT' | 'DELETE', path: string, body: unknown, signal?: AbortSignal) {

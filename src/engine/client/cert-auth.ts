@@ -3,24 +3,10 @@ import { tryParseJson } from '../../lib/json.js';
 import { dataOf } from './answer.js';
 import { authOf, type TokenGrant } from './auth.js';
 import { MfaRequired } from './errors.js';
-import { listKeys, orNull } from './listing.js';
+import { orNull } from './listing.js';
 import type { CallOptions } from './options.js';
 import { enginePath, segment } from './path.js';
 import type { Transport } from './transport.js';
-
-/** A role of the `cert` auth method: accepts certificates with these names that the CA `certificate` (PEM) signed. */
-export interface CertRole {
-  readonly certificate: string;
-  readonly allowed_common_names?: readonly string[];
-  readonly allowed_dns_sans?: readonly string[];
-  readonly allowed_uri_sans?: readonly string[];
-  readonly allowed_organizational_units?: readonly string[];
-  readonly display_name?: string;
-  readonly token_policies?: readonly string[];
-  readonly token_ttl?: string;
-  readonly token_max_ttl?: string;
-  readonly token_type?: 'service' | 'batch';
-}
 
 const names = z
   .array(z.string())
@@ -58,17 +44,9 @@ export class CertAuthApi {
     private readonly mount = 'cert',
   ) {}
 
-  roles(options?: CallOptions): Promise<readonly string[]> {
-    return listKeys(this.transport, this.path('certs'), options);
-  }
-
   /** Null when there is no role of this name. */
   role(name: string, options?: CallOptions): Promise<CertRoleState | null> {
     return orNull(this.transport.json({ method: 'GET', path: this.path('certs', name) }, roleBody, options));
-  }
-
-  putRole(name: string, body: CertRole, options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'POST', path: this.path('certs', name), body }, options);
   }
 
   removeRole(name: string, options?: CallOptions): Promise<void> {

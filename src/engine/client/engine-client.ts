@@ -1,9 +1,9 @@
+import * as z from 'zod';
 import { AutopilotApi } from './autopilot.js';
 import type { EngineWire } from './connections.js';
 import { EncryptionKeyApi } from './encryption-key.js';
-import { initialized, type ShareKind } from './init.js';
+import type { ShareKind } from './init.js';
 import { Kv2Api } from './kv.js';
-import { type HaNode, haStatus } from './leader.js';
 import { listKeys } from './listing.js';
 import { RawApi } from './logical.js';
 import { MountsApi } from './mounts.js';
@@ -38,12 +38,10 @@ export class EngineClient extends NodeClient {
     return new EngineClient(this.transport.inNamespace(path));
   }
 
-  initialized(options?: CallOptions): Promise<boolean> {
-    return initialized(this.transport, options);
-  }
-
-  haStatus(options?: CallOptions): Promise<readonly HaNode[]> {
-    return haStatus(this.transport, options);
+  /** Needs no token. */
+  async initialized(options?: CallOptions): Promise<boolean> {
+    const body = z.object({ initialized: z.boolean() });
+    return (await this.transport.json({ method: 'GET', path: 'sys/init' }, body, options)).initialized;
   }
 
   /** A key-value mount of version 2. */

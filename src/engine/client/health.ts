@@ -1,9 +1,6 @@
 import * as z from 'zod';
-import { tryParseJson } from '../../lib/json.js';
-import type { CallOptions } from './options.js';
-import type { EngineRequest, Transport } from './transport.js';
 
-const healthBody = z.object({
+export const healthBody = z.object({
   initialized: z.boolean(),
   sealed: z.boolean(),
   standby: z.boolean(),
@@ -27,13 +24,4 @@ export type HealthBody = z.infer<typeof healthBody>;
 export interface Health {
   readonly code: number;
   readonly body: HealthBody | null;
-}
-
-const REQUEST: EngineRequest = { method: 'GET', path: 'sys/health' };
-
-/** Needs no token. Returns every answer, whatever its status. @throws EngineUnreachable when there is none. */
-export async function health(transport: Transport, options?: CallOptions): Promise<Health> {
-  const answer = await transport.answer(REQUEST, options);
-  const body = healthBody.safeParse(tryParseJson(answer.text));
-  return { code: answer.status, body: body.success ? body.data : null };
 }

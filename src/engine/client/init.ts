@@ -32,12 +32,6 @@ export interface InitReply {
   readonly rootToken: string;
 }
 
-/** Whether the node is initialized. Needs no token. */
-export async function initialized(transport: Transport, options?: CallOptions): Promise<boolean> {
-  const body = z.object({ initialized: z.boolean() });
-  return (await transport.json({ method: 'GET', path: 'sys/init' }, body, options)).initialized;
-}
-
 /**
  * Initializes a cluster. This is possible only once, and the reply cannot be requested again. Needs no token.
  *

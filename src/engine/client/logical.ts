@@ -1,50 +1,18 @@
 import * as z from 'zod';
-import { tryParseJson } from '../../lib/json.js';
 import { listKeys, orNull } from './listing.js';
 import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
-import type { EngineRequest, Transport } from './transport.js';
+import type { Transport } from './transport.js';
 
 const anyRecord = z.record(z.string(), z.unknown());
 
 /** The fields of an answer that callers use, unparsed. */
-const logicalBody = z.object({
+export const logicalBody = z.object({
   data: anyRecord.nullish(),
   auth: anyRecord.nullish(),
   warnings: z.array(z.string()).nullish(),
 });
 export type LogicalAnswer = z.infer<typeof logicalBody>;
-
-/** The `data` at a path; null if there is nothing. */
-export async function read(
-  transport: Transport,
-  path: string,
-  options?: CallOptions,
-): Promise<Readonly<Record<string, unknown>> | null> {
-  const request = { method: 'GET', path: enginePath(path) } as const;
-  return (await orNull(transport.json(request, logicalBody, options)))?.data ?? null;
-}
-
-/** Writes to a path. Returns an empty object if the engine answers without a body. */
-export async function write(
-  transport: Transport,
-  path: string,
-  body: Readonly<Record<string, unknown>>,
-  options?: CallOptions,
-): Promise<LogicalAnswer> {
-  return await call(transport, { method: 'PUT', path: enginePath(path), body }, options);
-}
-
-/** Sends any request. Returns an empty object if the engine answers without a JSON body. */
-export async function call(
-  transport: Transport,
-  request: EngineRequest,
-  options?: CallOptions,
-): Promise<LogicalAnswer> {
-  const text = await transport.text(request, options);
-  const parsed = logicalBody.safeParse(tryParseJson(text));
-  return parsed.success ? parsed.data : {};
-}
 
 const entryBody = z.object({ data: z.object({ value: z.string() }) });
 

@@ -1,16 +1,19 @@
+import { tryParseJson } from '../../lib/json.js';
 import type { WaitOptions } from '../../lib/wait-until.js';
 import type { EngineAnswer } from './answer.js';
 import { AuditApi } from './audit.js';
 import { CertAuthApi } from './cert-auth.js';
 import type { EngineWire } from './connections.js';
 import { GenerateRootApi } from './generate-root.js';
-import { type Health, health } from './health.js';
+import { type Health, healthBody } from './health.js';
 import { type InitReply, type InitRequest, init } from './init.js';
-import { awaitForwarding, type Leader, leader, type StepDownOptions, stepDown, writeThrough } from './leader.js';
-import { call, type LogicalAnswer, read, write } from './logical.js';
+import { awaitForwarding, type Leader, leaderBody, type StepDownOptions } from './leader.js';
+import { orNull } from './listing.js';
+import { type LogicalAnswer, logicalBody } from './logical.js';
 import type { CallOptions, EngineClientOptions } from './options.js';
+import { enginePath } from './path.js';
 import { RaftApi } from './raft.js';
-import { type SealStatus, sealStatus, type UnsealRequest, unseal } from './seal.js';
+import { type SealStatus, sealStatusBody, type UnsealRequest } from './seal.js';
 import { TokenApi } from './token.js';
 import { TransitApi } from './transit.js';
 import { type EngineRequest, Transport } from './transport.js';
@@ -65,17 +68,20 @@ export class NodeClient {
     return this.transport.close();
   }
 
-  /** Returns every health code as a result. @throws EngineUnreachable when the engine does not answer. */
-  health(options?: CallOptions): Promise<Health> {
-    return health(this.transport, options);
+  /** Needs no token. Returns every health code as a result. @throws EngineUnreachable when the engine does not answer. */
+  async health(options?: CallOptions): Promise<Health> {
+    const { status, text } = await this.transport.answer({ method: 'GET', path: 'sys/health' }, options);
+    return { code: status, body: healthBody.safeParse(tryParseJson(text)).data ?? null };
   }
 
+  /** Needs no token. */
   sealStatus(options?: CallOptions): Promise<SealStatus> {
-    return sealStatus(this.transport, options);
+    return this.transport.json({ method: 'GET', path: 'sys/seal-status' }, sealStatusBody, options);
   }
 
-  unseal(request: UnsealRequest, options?: CallOptions): Promise<SealStatus> {
-    return unseal(this.transport, request, options);
+  /** Needs no token. If the node is still sealed after the last share and progress is 0 again, a share was wrong. */
+  unseal(body: UnsealRequest, options?: CallOptions): Promise<SealStatus> {
+    return this.transport.json({ method: 'PUT', path: 'sys/unseal', body }, sealStatusBody, options);
   }
 
   /** Initializes the cluster, which is possible only once. See {@link InitRequest} for mistakes that lose the keys. */
@@ -83,16 +89,23 @@ export class NodeClient {
     return init(this.transport, request, options);
   }
 
+  /** The leader, and this node's own Raft indexes. Needs no token. Makes a joining node send its first heartbeat at once. */
   leader(options?: CallOptions): Promise<Leader> {
-    return leader(this.transport, options);
+    return this.transport.json({ method: 'GET', path: 'sys/leader' }, leaderBody, options);
   }
 
+  /** Makes the active node give up leadership. That takes at least 0.5 s. Do not repeat it within ten seconds. */
   stepDown(options?: StepDownOptions): Promise<void> {
-    return stepDown(this.transport, options);
+    const noForwarding = options?.onlySelf === true;
+    return this.transport.send({ method: 'PUT', path: 'sys/step-down', noForwarding }, options);
   }
 
+  /**
+   * Makes a small write, which needs no token: the active node stores an answer for a second. A standby forwards the
+   * request, or refuses it with 307 while it cannot.
+   */
   writeThrough(options?: CallOptions): Promise<void> {
-    return writeThrough(this.transport, options);
+    return this.transport.send({ method: 'GET', path: 'sys/internal/ui/mounts', wrapFor: '1s' }, options);
   }
 
   /** See {@link awaitForwarding}. */
@@ -119,18 +132,20 @@ export class NodeClient {
     return this.transport.answer(request, options);
   }
 
-  /** Sends any request and returns the fields of its answer. */
-  call(request: EngineRequest, options?: CallOptions): Promise<LogicalAnswer> {
-    return call(this.transport, request, options);
+  /** Sends any request and returns the fields of its answer; an empty object if it has no JSON body. */
+  async call(request: EngineRequest, options?: CallOptions): Promise<LogicalAnswer> {
+    const text = await this.transport.text(request, options);
+    return logicalBody.safeParse(tryParseJson(text)).data ?? {};
   }
 
   /** The `data` at any path; null if there is nothing. */
-  read(path: string, options?: CallOptions): Promise<Readonly<Record<string, unknown>> | null> {
-    return read(this.transport, path, options);
+  async read(path: string, options?: CallOptions): Promise<Readonly<Record<string, unknown>> | null> {
+    const request = { method: 'GET', path: enginePath(path) } as const;
+    return (await orNull(this.transport.json(request, logicalBody, options)))?.data ?? null;
   }
 
-  write(path: string, body: Readonly<Record<string, unknown>>, options?: CallOptions): Promise<LogicalAnswer> {
-    return write(this.transport, path, body, options);
+  async write(path: string, body: Readonly<Record<string, unknown>>, options?: CallOptions): Promise<LogicalAnswer> {
+    return await this.call({ method: 'PUT', path: enginePath(path), body }, options);
   }
 
   /** In the Prometheus text format. */

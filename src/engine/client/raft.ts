@@ -4,12 +4,10 @@ import { dataOf } from './answer.js';
 import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
-/** How a node joins. Certificates and keys are PEM texts, not file names. */
+/** How a node joins. The certificate is a PEM text, not a file name. */
 export interface RaftJoinRequest {
   readonly leader_api_addr: string;
   readonly leader_ca_cert?: string;
-  readonly leader_client_cert?: string;
-  readonly leader_client_key?: string;
   readonly leader_tls_servername?: string;
   readonly retry?: boolean;
   /** Only for engines that have non-voters. Vault Community Edition refuses it. */

@@ -1,9 +1,7 @@
 import * as z from 'zod';
 import { EngineError } from './errors.js';
-import type { CallOptions } from './options.js';
-import type { Transport } from './transport.js';
 
-const sealStatusBody = z.object({
+export const sealStatusBody = z.object({
   type: z.string(),
   initialized: z.boolean(),
   sealed: z.boolean(),
@@ -38,13 +36,3 @@ export function sealAhead(error: unknown): string | null {
 
 /** One share, or `reset` to discard the shares given so far. */
 export type UnsealRequest = { readonly key: string; readonly migrate?: boolean } | { readonly reset: true };
-
-/** Needs no token. */
-export function sealStatus(transport: Transport, options?: CallOptions): Promise<SealStatus> {
-  return transport.json({ method: 'GET', path: 'sys/seal-status' }, sealStatusBody, options);
-}
-
-/** Needs no token. If the node is still sealed after the last share and progress is 0 again, a share was wrong. */
-export function unseal(transport: Transport, body: UnsealRequest, options?: CallOptions): Promise<SealStatus> {
-  return transport.json({ method: 'PUT', path: 'sys/unseal', body }, sealStatusBody, options);
-}

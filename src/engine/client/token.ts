@@ -14,10 +14,8 @@ export interface TokenRequest {
   readonly period?: string;
   readonly type?: 'service' | 'batch';
   readonly display_name?: string;
-  readonly num_uses?: number;
   readonly renewable?: boolean;
   readonly no_parent?: boolean;
-  readonly no_default_policy?: boolean;
   readonly meta?: Readonly<Record<string, string>>;
 }
 

@@ -8,7 +8,6 @@ import { computed, optional, required, resourceSchema } from './attributes.js';
  * data is needed, so it is started again and not replaced.
  */
 export const machineStatus = z.enum(['running', 'stopped', 'halted', 'unknown']);
-export type MachineStatus = z.infer<typeof machineStatus>;
 
 const fixed = { requiresReplace: true };
 

@@ -130,7 +130,7 @@ describe.runIf(HAS_VAULT)('custody with a real engine', () => {
     }
     await root.auth.enable(CERTIFICATE_MOUNT, { type: 'cert' });
     for (const { name, body } of certificateRoles(await signer.authorities(), { admin: true })) {
-      await root.cert(CERTIFICATE_MOUNT).putRole(name, body);
+      await root.write(`auth/${CERTIFICATE_MOUNT}/certs/${name}`, { ...body });
       const { token_policies, token_type } = (await root.cert(CERTIFICATE_MOUNT).role(name)) ?? {};
       expect({ token_policies, token_type }).toEqual({
         token_policies: body.token_policies,
@@ -144,7 +144,7 @@ describe.runIf(HAS_VAULT)('custody with a real engine', () => {
     expect(await observer.raft.configuration()).toHaveLength(1);
     await observer.autopilot.state();
     await observer.autopilot.configuration();
-    await observer.haStatus();
+    await observer.call({ method: 'GET', path: 'sys/ha-status' });
     await observer.list('sys/version-history');
     await observer.read('sys/host-info');
     await observer.read('sys/config/state/sanitized');
@@ -175,9 +175,9 @@ describe.runIf(HAS_VAULT)('custody with a real engine', () => {
     const [observer] = policyDocuments({ admin: false });
     await configure.policies.put('quorate-observer', observer?.policy ?? '');
     expect(await configure.policies.list()).toContain('quorate-observer');
-    expect(await configure.cert(CERTIFICATE_MOUNT).roles()).toContain('operator');
+    expect(await configure.list(`auth/${CERTIFICATE_MOUNT}/certs`)).toContain('operator');
     for (const { name, body } of certificateRoles(await signer.authorities(), { admin: true })) {
-      await configure.cert(CERTIFICATE_MOUNT).putRole(name, body);
+      await configure.write(`auth/${CERTIFICATE_MOUNT}/certs/${name}`, { ...body });
     }
     await configure.auth.list();
     await configure.read('sys/audit');

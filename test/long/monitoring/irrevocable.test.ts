@@ -33,7 +33,7 @@ test.runIf(HAS_POSTGRES).each([
     await unseal();
     for (const { name, policy } of policyDocuments({ admin: false })) await root.policies.put(name, policy);
     await root.auth.enable('quorate', { type: 'cert' });
-    await root.cert('quorate').putRole('agent', { certificate: authority.pem, token_policies: ['quorate-agent'] });
+    await root.write('auth/quorate/certs/agent', { certificate: authority.pem, token_policies: ['quorate-agent'] });
     await postgres.mountAt(root, 'team/db', '1h');
     await root.read('team/db/creds/app');
     const id = `team/db/creds/app/${(await root.list('sys/leases/lookup/team/db/creds/app'))[0]}`;

@@ -134,9 +134,10 @@ test('a target is drained once its last connection has ended', async () => {
   await eventually('the client is connected', () => target.accepted === 1);
   await balancer.detach(A);
   await balancer.detach(A);
-  expect(await balancer.drained(A)).toBe(false);
+  const isDrained = async () => (await balancer.status()).targets.every(({ id }) => id !== A);
+  expect(await isDrained()).toBe(false);
   one.socket.destroy();
-  await eventually('it is drained', () => balancer.drained(A));
+  await eventually('it is drained', isDrained);
 });
 
 test('an address in use is refused with the fix, and nothing is left running', async () => {

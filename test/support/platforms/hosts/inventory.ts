@@ -68,7 +68,7 @@ async function expectRenewalRoles(team: Team): Promise<void> {
     names.flatMap((name) => /^quorate-node-(.+)/.exec(name)?.[1] ?? []).sort();
   expect(members).toHaveLength(3);
   expect({
-    logins: nodesIn(await admin.cert(CERTIFICATE_MOUNT).roles()),
+    logins: nodesIn(await admin.list(`auth/${CERTIFICATE_MOUNT}/certs`)),
     policies: nodesIn(await admin.policies.list()),
     roles: (await admin.list(`${RENEWAL_MOUNT}/roles`)).toSorted(),
   }).toEqual({ logins: members, policies: members, roles: members });
