@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { writeFileAtomically } from './atomic-file.js';
+import { tryParseJson } from './json.js';
 import { identityOf, isAlive, type ProcessIdentity } from './process-identity.js';
 
 /** Writes the pid file of a running process, this one by default. */
@@ -13,12 +14,8 @@ export async function writePidFile(path: string, pid: number = process.pid): Pro
 
 /** The content of a pid file; null when there is none, or when it is damaged, for example by a power loss. */
 export async function readPidFile(path: string): Promise<ProcessIdentity | null> {
-  try {
-    const parsed = processIdentity.safeParse(JSON.parse(await readFile(path, 'utf8')));
-    return parsed.success ? parsed.data : null;
-  } catch {
-    return null;
-  }
+  const text = await readFile(path, 'utf8').catch(() => '');
+  return processIdentity.safeParse(tryParseJson(text)).data ?? null;
 }
 
 /** The process that a pid file names, if exactly that process still runs. */

@@ -10,6 +10,7 @@ import {
   type ProcessIdentity,
   processIdentity,
   runtimeDirectory,
+  tryParseJson,
 } from '../../lib/index.js';
 import { ipOf, listenerOf, PORTS, type PortName, QuorateError } from '../../schema/index.js';
 import { randomMachineAddress } from '../loopback.js';
@@ -103,11 +104,8 @@ export async function unrecordedMachines(root: string, environment: string): Pro
 }
 
 async function read(file: string) {
-  try {
-    return reservation.parse(JSON.parse(await readFile(file, 'utf8')));
-  } catch {
-    return null;
-  }
+  const text = await readFile(file, 'utf8').catch(() => '');
+  return reservation.safeParse(tryParseJson(text)).data ?? null;
 }
 
 async function dir(): Promise<string> {

@@ -1,5 +1,4 @@
-import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connectDirectly } from '../../channel/index.js';
 import type { MachineState } from '../../cluster/index.js';
 import { PORTS } from '../../schema/index.js';
 
@@ -11,15 +10,9 @@ const RUNNING_MS = 2_000;
 
 /** Whether the agent on this address takes connections. That needs no key, so that plans and monitors can ask. */
 export async function listens(address: string): Promise<boolean> {
-  const socket = connect({ host: address, port: PORTS.probe });
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(ANSWER_MS) });
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
+  const socket = await connectDirectly(address, PORTS.probe, ANSWER_MS).catch(() => null);
+  socket?.destroy();
+  return socket !== null;
 }
 
 /** Shares polls that are in progress, and remembers silence and answers for a moment. */
