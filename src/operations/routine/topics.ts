@@ -123,8 +123,14 @@ function timed({ code, severity, subject, message, fix }: ReportedProblem, grace
 /** The problem of a node that cannot be asked now has not ended. */
 function unobserved(topic: string, open: readonly OpenProblem[], report: ClusterSummary): TimedProblem[] {
   const announced = open.filter((one) => one.check === topic && one.announced);
-  const hidden = announced.filter(({ subjects }) => subjects.some((subject) => isAbsent(subject, report)));
+  const hidden = announced.filter(({ subjects }) => subjects.some((subject) => isHidden(subject, report)));
   return hidden.map((one) => ({ ...one, graceMs: null }));
+}
+
+/** A node that was replaced is absent for good, and its problems have ended. */
+function isHidden(subject: Subject, report: ClusterSummary): boolean {
+  if (subject.kind !== 'node' || subject.ids.length === 0) return isAbsent(subject, report);
+  return report.nodes.some((node) => subject.ids.includes(node.id) && !takesPart(node));
 }
 
 /** Whether it is a node that does not take part, or a server without one that does. */

@@ -54,6 +54,8 @@ const KEYLESS = cluster(VOTERS, ['SEAL-KEY-NEEDED', 'NO-LEADER', 'SEALED a-1']);
 const RETURNING = cluster(['c-1'], ['SEALED c-1', 'SNAPSHOT-STALE']);
 const JOINING = cluster(['c-2'], ['NOT-JOINED c-2', 'UNFINISHED'], { isChanging: true });
 const FULL = cluster([], ['NODE-DISK c-1']);
+const NEW_NODES = HEALTHY.report.nodes.map((one) => ({ ...one, id: one.id.replace('c-1', 'c-2') }));
+const REPLACED = { ...HEALTHY, report: { ...HEALTHY.report, nodes: NEW_NODES } };
 
 /** The posts about rounds that are one millisecond apart. Repairs fail while a voter is away. */
 function postsOf(rounds: readonly ClusterState[]): string[] {
@@ -106,6 +108,7 @@ test.each([
     [FULL, FULL, DEAD, FULL, HEALTHY],
     ['1 problem NODE-DISK', '4 resolved NODE-DISK'],
   ],
+  ['it ends when that node is replaced', [FULL, FULL, REPLACED], ['1 problem NODE-DISK', '2 resolved NODE-DISK']],
   [
     'a leader that fails requests is no evidence of health',
     times(2, { ...HEALTHY, unanswered: 'the leader fails a login' }),
