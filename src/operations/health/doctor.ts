@@ -35,11 +35,11 @@ export async function readDoctorReport(request: ProjectRequest, environment?: En
   // These run first, because they refresh the release data.
   const results = await runChecks({ project: await observeProject(request) });
   const ofProject = results.flatMap(({ name, findings }) => findings.flatMap((finding) => lineOf(name, finding)));
-  const failed = ofProject.filter(({ result }) => result === 'fail');
   const { checks = [], ...fields } = (environment && (await examineDeployed(environment))) ?? {};
-  // A wrong or outdated store stops a deploy, too.
-  const others = checks.filter(({ code }) => code === undefined || failed.every((line) => line.code !== code));
-  return { ready: failed.length === 0, checks: [...ofProject, ...others], ...fields };
+  // The checks of the project also find a wrong or outdated store, and an unsafe engine.
+  const others = checks.filter(({ code }) => code === undefined || ofProject.every((line) => line.code !== code));
+  const ready = ofProject.every(({ result }) => result !== 'fail');
+  return { ready, checks: [...ofProject, ...others], ...fields };
 }
 
 /** Undefined before the first deploy. */

@@ -1,18 +1,13 @@
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { readSpec } from '../../../../cluster/index.js';
 import { knownReleaseData, refreshReleaseData } from '../../../../engine/index.js';
-import { openEnvironment } from '../../../../environment/index.js';
 import { ageInDays, type EngineRelease, engineRelease, safetyOf, supportGap } from '../../../../schema/index.js';
 import type { Check } from '../../check.js';
-import { type Finding, isProblem, ok } from '../../finding.js';
+import { type Finding, ok } from '../../finding.js';
 import type { ProjectObservation } from '../../project.js';
 import { warning } from './problems.js';
 
 /** How long the vendor may take. After that the data available counts. */
 const PATIENCE_MS = 10_000;
-
-const UNSAFE = 'QRT-ENGINE-UNSAFE';
 
 const synthesized = z.looseObject({
   resource: z.looseObject({
@@ -24,18 +19,11 @@ const synthesized = z.looseObject({
 export const engineSupport: Check<'project'> = {
   name: 'engine support',
   observes: 'project',
-  async run({ project, environment, configuration, env }) {
+  async run({ environment, configuration, env }) {
     if (environment === null) return [ok('specify an environment to check its engine')];
     if (configuration === undefined) return [ok(`there is no stack ${environment} to check`)];
     const [cluster] = Object.values(synthesized.parse(configuration).resource.quorate_cluster);
-    if (cluster === undefined) return [];
-    const finding = await judgeRelease(cluster.engine, env, Date.now());
-    // The check of the store reports one that cannot be read.
-    const deployed = await readSpec(openEnvironment(project, environment).store).catch(() => undefined);
-    // The check of the engine that runs reports the same.
-    const isRepeated =
-      isProblem(finding) && finding.code === UNSAFE && isDeepStrictEqual(deployed?.engine, cluster.engine);
-    return isRepeated ? [] : [finding];
+    return cluster === undefined ? [] : [await judgeRelease(cluster.engine, env, Date.now())];
   },
 };
 
@@ -57,5 +45,5 @@ export async function judgeRelease(
   if (state === 'safe') return ok(message);
   const gap = supportGap(release, data);
   if (gap === null) return warning(message, `Run \`quorate engine news ${name}\`.`);
-  return { ...warning(message, `Plan the upgrade to ${gap.take}.`), code: UNSAFE };
+  return { ...warning(message, `Plan the upgrade to ${gap.take}.`), code: 'QRT-ENGINE-UNSAFE' };
 }
