@@ -45,6 +45,8 @@ export interface Risk {
     | 'backup-not-verified';
   readonly message: string;
   readonly fix: string;
+  /** The share holders whom it concerns. @default no particular one */
+  readonly holders?: readonly string[];
 }
 
 const GUIDES = 'node_modules/quorate/docs/guides';
@@ -147,6 +149,7 @@ function kitRisk({ name, lacksShares, withoutKit = [] }: RecoveryInputs): Risk |
   if (withoutKit.length === 0) return null;
   return {
     id: 'kit-outdated',
+    holders: withoutKit,
     message: `new recovery kit needed for ${withoutKit.join(' and ')}`,
     fix: `Run \`npx quorate keys export ${name} --to DIR\` with a new directory, and give each holder their kit.`,
   };

@@ -10,6 +10,8 @@ import { readOffboarding } from './record.js';
 interface Reminder {
   readonly message: string;
   readonly fix: string;
+  /** The former share holders whom it concerns. @default no particular one */
+  readonly holders?: readonly string[];
 }
 
 /** Reads only the store. If it cannot, the reminder says so. */
@@ -28,7 +30,7 @@ async function readReminders({ store }: Environment, spec: ClusterSpec): Promise
     const { person, are_logins_ended } = offboarding;
     const logins = are_logins_ended ? '' : ', and their logins may still work';
     const fix = `Continue with \`npx quorate keys offboard ${spec.environment} ${shellWord(person)}\`.`;
-    return [{ message: `The keys that ${person} knows are not all replaced${logins}`, fix }];
+    return [{ message: `The keys that ${person} knows are not all replaced${logins}`, fix, holders: [person] }];
   }
   if (spec.custody.type === 'lab') return [];
   const entry = await new SealedStore(store, spec.name).read();

@@ -30,9 +30,10 @@ function answerTo({ lost, at_risk, outcome }: Scenario): Finding {
     : { ...ok(outcome), label };
 }
 
-function problemOf({ id, message, fix }: Risk): Problem {
+function problemOf({ id, message, fix, holders = [] }: Risk): Problem {
   const risk: Problem = { label: 'recovery risk', severity: 'notice', subject: BACKUP, message, fix };
-  return id === 'kit-outdated' ? { ...risk, code: 'QRT-KIT-OUTDATED', severity: 'warning', subject: holder() } : risk;
+  if (id !== 'kit-outdated') return risk;
+  return { ...risk, code: 'QRT-KIT-OUTDATED', severity: 'warning', subject: holder(...holders) };
 }
 
 /** Unfinished replacements of keys that former share holders know. */
@@ -41,6 +42,6 @@ export const keys: Check<'store'> = {
   observes: 'store',
   async run({ environment, spec }) {
     const reminders = await keyReminders(environment, spec);
-    return reminders.map((reminder) => ({ ...reminder, severity: 'notice', subject: holder() }));
+    return reminders.map(({ holders = [], ...text }) => ({ ...text, severity: 'notice', subject: holder(...holders) }));
   },
 };

@@ -87,7 +87,11 @@ test('after a rekey, a new CA or a new URL, the service names who needs a new ki
     expect(await advice()).toEqual([]);
     await change();
     expect(await advice()).toMatchObject([
-      { code: 'QRT-KIT-OUTDATED', message: 'new recovery kit needed for alice and bob and carol' },
+      {
+        code: 'QRT-KIT-OUTDATED',
+        message: 'new recovery kit needed for alice and bob and carol',
+        subject: { kind: 'holder', ids: ['alice', 'bob', 'carol'] },
+      },
     ]);
   }
 });
