@@ -114,7 +114,7 @@ export { giveKeyOfSnapshot } from './restore/peer-keys.js';
 export { restoreSnapshot } from './restore/restore-snapshot.js';
 export { sendAhead, upload } from './restore/upload.js';
 export { type AuthContents, authContents } from './settings/auth-contents.js';
-export { SettingsCheck, type SettingsScope } from './settings/check.js';
+export { SettingsCheck } from './settings/check.js';
 export { compareSettings, keepSettings, refused } from './settings/reconcile.js';
 export { holdersAmong, snapshotDisks } from './snapshots/disks.js';
 export { deleteFrom } from './snapshots/hand-over.js';
@@ -136,14 +136,7 @@ export { type Build, isOlderBuild, THIS_BUILD } from './spec/build.js';
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
-export {
-  deleteSpec,
-  deployedBy,
-  deployedWith,
-  hasOlderPolicies,
-  readSpec,
-  writeSpec,
-} from './spec/spec-store.js';
+export { deleteSpec, deployedBy, deployedWith, readSpec, writeSpec } from './spec/spec-store.js';
 export { lostSlots } from './status/lost-slots.js';
 export { type ClusterSummary, quorumLost, statusOf, takesPart, votersOf } from './status/report.js';
 export { virtualIpOf } from './status/virtual-ip.js';

@@ -13,7 +13,6 @@ import {
   readSpec,
   type SealableNamespace,
   SettingsCheck,
-  type SettingsScope,
   sealableNamespaces,
 } from '../cluster/index.js';
 import { bundle, operatorIdentityFor, type RoleName, SealedStore } from '../custody/index.js';
@@ -76,7 +75,6 @@ export async function observeCluster(
 /** Like {@link observeCluster}, but also checks the engine's settings: it logs in as `configure`, and takes longer. */
 export async function observeWithSettings(
   environment: Environment,
-  scope?: SettingsScope,
   progress?: (line: string) => void,
 ): Promise<
   | {
@@ -94,7 +92,7 @@ export async function observeWithSettings(
   const unread: string[] = [];
   const observed = await withObservation(environment, async (access, spec, opState) => {
     const observation = await observeWithRetry(access, spec, opState, progress);
-    const check = new SettingsCheck(access, spec, 'configure', scope);
+    const check = new SettingsCheck(access, spec);
     const [differences, ...others] = await Promise.all([
       check.differences(observation),
       sealableNamespaces(access, observation),

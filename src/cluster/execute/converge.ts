@@ -76,7 +76,7 @@ export async function converge(convergence: Convergence): Promise<Observation> {
   try {
     const { access, spec, isRepair } = convergence;
     const plugins = new PluginCheck(access, spec.image_plugins);
-    const settings = new SettingsCheck(access, spec, 'configure', isRepair ? 'own' : 'all');
+    const settings = new SettingsCheck(access, spec, 'configure', isRepair);
     return await untilConverged({
       ...convergence,
       hook,

@@ -4,12 +4,10 @@ import type { LoginFailure } from '../model/index.js';
 import { leaderOf, type Observation } from '../observe/observe.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 import { haveTheImage } from './plugins.js';
-import { compareSettings, compareStackSettings } from './reconcile.js';
+import { compareSettings } from './reconcile.js';
 
 /** Answers of an engine that does not know the role, or the CA of its certificate. */
 const REFUSALS = [400, 403];
-
-export type SettingsScope = 'all' | 'stack' | 'own';
 
 /** Compares the engine's settings with the declared ones: once per operation, and again after a step wrote them. */
 export class SettingsCheck {
@@ -27,8 +25,8 @@ export class SettingsCheck {
      * @default 'configure', which can also correct them
      */
     private readonly role: 'configure' | 'observer' = 'configure',
-    /** `stack` leaves out the settings that Quorate needs for itself, and `own` all others. @default 'all' */
-    private readonly scope: SettingsScope = 'all',
+    /** Leaves out all but Quorate's own settings. @default false */
+    private readonly isRepair = false,
   ) {}
 
   /** The differences; none while there is no leader to ask, because unknown is not different. */
@@ -63,8 +61,7 @@ export class SettingsCheck {
   async #poll(address: string): Promise<readonly string[] | null> {
     try {
       const engine = await this.access.logins.as(this.role, address);
-      const context = { access: this.access, spec: this.spec, isRepair: this.scope === 'own' };
-      if (this.scope === 'stack') return await compareStackSettings(context, engine);
+      const context = { access: this.access, spec: this.spec, isRepair: this.isRepair };
       return await compareSettings(context, engine, this.role === 'observer' ? null : undefined);
     } catch (error) {
       if (error instanceof EngineUnreachable) return null;

@@ -40,14 +40,6 @@ export async function compareSettings(
   return await differencesOf(engine, await settingsOf(spec, access.signer, reach, isRepair), hidden);
 }
 
-/** Like {@link compareSettings}, for the audit device and what the stack declares: not Quorate's own policies and roles. */
-export async function compareStackSettings(
-  { spec }: SettingsContext,
-  engine: EngineClient,
-): Promise<readonly string[]> {
-  return await differencesOf(engine, [auditSetting(spec), ...policySettings(spec), ...authSettings(spec)], null);
-}
-
 /**
  * Corrects the engine's settings where they differ from the declared ones, and checks the result. Names are recorded
  * before they are written to the engine, and dropped after they are removed there, so that this can be interrupted at

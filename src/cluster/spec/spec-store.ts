@@ -20,16 +20,6 @@ export async function readSpec(store: EnvironmentStore): Promise<ClusterSpec | u
   return (await readDocument(store, KEY, clusterSpec)) as unknown as ClusterSpec | undefined;
 }
 
-/** Raised with every change of Quorate's own policies and roles. `long/released` checks that. */
-const POLICY_REVISION = 4;
-const recordedRevision = z.object({ policy_revision: z.number() });
-
-/** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */
-export async function hasOlderPolicies(store: EnvironmentStore): Promise<boolean> {
-  const recorded = await readDocument(store, KEY, recordedRevision);
-  return recorded !== undefined && recorded.policy_revision < POLICY_REVISION;
-}
-
 const recordedTool = z.object({ tool: z.enum(['terraform', 'opentofu']) });
 
 /** The tool of the last deploy; undefined before the first one. */
@@ -45,7 +35,7 @@ export async function deployedBy(store: EnvironmentStore): Promise<Build | undef
 }
 
 export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool: TerraformTool = 'terraform') {
-  await store.put(KEY, encodeJson({ ...spec, tool, policy_revision: POLICY_REVISION, deployed_by: THIS_BUILD }));
+  await store.put(KEY, encodeJson({ ...spec, tool, deployed_by: THIS_BUILD }));
 }
 
 export async function deleteSpec(store: EnvironmentStore): Promise<void> {

@@ -38,8 +38,6 @@ export interface DetailedObservation extends ClusterObservation {
   readonly servers: readonly ServerFindings[];
   /** Set if the cluster runs on nodes that the store does not know. */
   readonly outdatedStore: QuorateError | undefined;
-  /** Whether the last deploy was made by a release that gave Quorate's own roles other policies. */
-  readonly hasOlderPolicies: boolean;
 }
 
 /** The records of a deployed environment. They need no running cluster. */
@@ -70,6 +68,5 @@ export type AnyCheck = { [Kind in keyof Observations]: Check<Kind> }[keyof Obser
 
 export interface CheckResult {
   readonly name: string;
-  readonly observes: keyof Observations;
   readonly findings: readonly Finding[];
 }

@@ -19,7 +19,7 @@ import { keys, recovery } from './checks/recovery.js';
 import { replication } from './checks/replication.js';
 import { sealServer, sealWrapping } from './checks/seal.js';
 import { servers } from './checks/servers.js';
-import { login, policies, settings } from './checks/settings.js';
+import { login, settings } from './checks/settings.js';
 import { snapshots } from './checks/snapshots.js';
 import { elections, restarts } from './checks/stability.js';
 import { systems } from './checks/systems.js';
@@ -59,7 +59,6 @@ export const CHECKS: readonly AnyCheck[] = [
   restarts,
   elections,
   auditDevices,
-  policies,
   keys,
   nodeUrls,
   systems,

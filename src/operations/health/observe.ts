@@ -1,11 +1,5 @@
 // Makes the observations of a deployed environment. Changes nothing.
-import {
-  type ClusterSpec,
-  type ClusterSummary,
-  hasOlderPolicies,
-  readPublishedUrls,
-  statusOf,
-} from '../../cluster/index.js';
+import { type ClusterSpec, type ClusterSummary, readPublishedUrls, statusOf } from '../../cluster/index.js';
 import {
   assertCurrentStore,
   type Environment,
@@ -14,7 +8,6 @@ import {
   observeWithSettings,
   withCluster,
 } from '../../environment/index.js';
-import type { CommandIO } from '../../lib/index.js';
 import { isRemote } from '../../platforms/index.js';
 import { hasCode, reasonOf } from '../../schema/index.js';
 import { readRecovery } from '../backup/recovery.js';
@@ -64,9 +57,8 @@ export async function observeStore(
   environment: Environment,
   spec: ClusterSpec,
   report?: ClusterSummary,
-  env?: CommandIO['env'],
 ): Promise<StoreObservation> {
-  const recovery = await readRecovery(environment, spec, report, env).catch((error) => new Error(reasonOf(error)));
+  const recovery = await readRecovery(environment, spec, report).catch((error) => new Error(reasonOf(error)));
   return { environment, spec, recovery };
 }
 
@@ -87,10 +79,6 @@ async function withPlatform<T extends Pick<ClusterObservation, 'spec' | 'observa
 
 /** Asks a second time if the leader leaves a question open: it may just have been replaced. */
 async function askLeader(environment: Environment, progress: DetailOptions['progress']) {
-  const isOlder = await hasOlderPolicies(environment.store);
-  // Drift is a problem. Settings that only a newer Quorate wants are not.
-  const observe = () => observeWithSettings(environment, isOlder ? 'stack' : 'all', progress);
-  const first = await observe();
-  const observed = first?.unread.length ? await observe() : first;
-  return observed && { ...observed, hasOlderPolicies: isOlder };
+  const first = await observeWithSettings(environment, progress);
+  return first?.unread.length ? await observeWithSettings(environment, progress) : first;
 }

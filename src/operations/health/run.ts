@@ -19,12 +19,11 @@ export async function runChecks(
   observed: Partial<Observations>,
   checks: readonly AnyCheck[] = CHECKS,
 ): Promise<CheckResult[]> {
-  const results = await Promise.all(
-    checks.map(async (check) => {
-      const findings = await findingsOf(check as Check<keyof Observations>, observed);
-      return { name: check.name, observes: check.observes, findings };
-    }),
-  );
+  const running = checks.map(async (check) => {
+    const findings = await findingsOf(check as Check<keyof Observations>, observed);
+    return { name: check.name, findings };
+  });
+  const results = await Promise.all(running);
   return results.filter(({ findings }) => findings.length > 0);
 }
 

@@ -6,7 +6,7 @@ import { completeEvent, completeOpenProblem } from './service-problems.js';
 import { addStepData } from './step-words.js';
 
 const addClusterOptions = addOptionalAttributes(quorateCluster.attributes);
-const addDeployRecord = adding({ tool: 'terraform', policy_revision: 0, deployed_by: null });
+const addDeployRecord = adding({ tool: 'terraform', deployed_by: null });
 const addTrialAndAdoption = adding({ triedFor: null, joining: null });
 const addFailover = adding({ secondLeads: false, stale: [], takeover: null });
 const addStrandedSnapshots = adding({ strandedSnapshots: [], discardedSnapshots: [] });

@@ -4,7 +4,6 @@ import path from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { EngineClient } from '../../../src/engine/index.js';
-import { encodeJson } from '../../../src/state/index.js';
 import { HAS_POSTGRES, Postgres } from '../../support/configuration/postgres.js';
 import { type Link, link } from '../../support/custody/chain.js';
 import { Lab } from '../../support/labs/lab.js';
@@ -137,7 +136,7 @@ describe.runIf(HAS_POSTGRES && PROMETHEUS !== undefined).each(ENGINES)('while al
     expect(found).toEqual([expect.stringMatching(/^QRT-LOGIN-FAILED .*raft\/configuration.*policies no-raft/)]);
   });
 
-  test('a login enforcement is named, also on an earlier release’s cluster', async () => {
+  test('a login enforcement is named', async () => {
     const { data } = await admin.write('identity/mfa/method/totp', { issuer: 'company' });
     const rule = 'identity/mfa/login-enforcement/everybody';
     await admin.write(rule, { mfa_method_ids: [data?.['method_id']], auth_method_types: ['cert'] });
@@ -145,11 +144,6 @@ describe.runIf(HAS_POSTGRES && PROMETHEUS !== undefined).each(ENGINES)('while al
     expect(await problems()).toEqual([text]);
     expect(await run('node', 'step-down')).toMatchObject({ exitCode: 1, text });
     expect(await run('status')).toMatchObject({ exitCode: 1, text });
-    const { store } = access.environment;
-    const spec = JSON.parse(new TextDecoder().decode((await store.get('cluster/spec'))?.body));
-    await store.put('cluster/spec', encodeJson({ ...spec, policy_revision: 2 }));
-    expect(await run('status')).toMatchObject({ exitCode: 1, text });
-    await store.put('cluster/spec', encodeJson(spec));
     expect(await lab.tryDeploy()).toMatchObject({ exitCode: 1, text });
     const { token } = JSON.parse((await run('keys', 'root', '--json')).stdout);
     await admin.withToken(token).remove(rule);

@@ -69,16 +69,3 @@ export const login: Check<'cluster'> = {
     return [{ ...problem, explains: ['QRT-MEMBERSHIP-UNREADABLE'] }];
   },
 };
-
-/** Quorate's own policies are not compared while an earlier release has written them. */
-export const policies: Check<'details'> = {
-  name: 'policies',
-  observes: 'details',
-  run({ hasOlderPolicies, spec }) {
-    if (!hasOlderPolicies) return [];
-    const fix = `\`${deployCommand(spec.environment)}\` updates Quorate's own policies and roles.`;
-    return [
-      { severity: 'notice', subject: CLUSTER, message: 'An earlier version of Quorate deployed this cluster', fix },
-    ];
-  },
-};

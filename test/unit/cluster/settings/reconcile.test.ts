@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { compareSettings, compareStackSettings, keepSettings } from '../../../../src/cluster/settings/reconcile.js';
+import { compareSettings, keepSettings } from '../../../../src/cluster/settings/reconcile.js';
 import { EngineError } from '../../../../src/engine/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
 import { context } from '../steps/support/context.js';
@@ -40,17 +40,6 @@ it('a role that has to trust other authorities, as in every roll-over, raises no
   await keepSettings(context, engine.client(), () => undefined);
   engine.roles.set('operator', { ...engine.roles.get('operator'), certificate: 'the former authority' });
   expect(await compareSettings(context, engine.client())).toEqual(['role operator needs an update']);
-});
-
-it("the stack's settings can be compared without Quorate's own", async () => {
-  const engine = new FakeSettings();
-  const context = work(DECLARED);
-  await keepSettings(context, engine.client(), () => undefined);
-  engine.policies.delete('quorate-operator');
-  expect(await compareStackSettings(context, engine.client())).toEqual([]);
-  engine.policies.delete('app');
-  expect(await compareStackSettings(context, engine.client())).toEqual(['policy app is missing']);
-  expect(await compareSettings(context, engine.client())).toHaveLength(2);
 });
 
 it('nodes can log in while they are wanted or members, and their role is written only for new nodes', async () => {

@@ -17,7 +17,7 @@ const problem = (code: string, more: Partial<Problem> = {}): Problem => ({
 
 /** Each finding comes from a check of its own. */
 const reported = (...findings: Finding[]) =>
-  problemsOf(findings.map((finding, index) => ({ name: `${index}`, observes: 'cluster', findings: [finding] })));
+  problemsOf(findings.map((finding, index) => ({ name: `${index}`, findings: [finding] })));
 
 test.each<[string, Finding[], string[]]>([
   [

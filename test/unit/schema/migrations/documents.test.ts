@@ -11,7 +11,7 @@ import { MemoryStore } from '../../../support/state/memory-store.js';
 import { entry, upgrade } from '../../rollout-report/builders.js';
 
 const BUILD = { version: '0.3.0', agent_revision: 8 };
-const SPEC = { ...spec(THREE), tool: 'opentofu', policy_revision: 4, deployed_by: BUILD };
+const SPEC = { ...spec(THREE), tool: 'opentofu', deployed_by: BUILD };
 const FACTS = { ...NO_OP_STATE, triedFor: 'x', secondLeads: true, stale: ['a'], strandedSnapshots: ['s'] };
 const ENTRY = entry(0, { type: 'remove', node: 'a' }, 'started', { step: 'remove a', tolerance: 1 });
 const REPORT = rolloutReport(upgrade());
