@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { THIS_BUILD } from '../../../src/cluster/index.js';
 import { type Environment, oldAgentsError } from '../../../src/environment/index.js';
+import { oldAgents } from '../../../src/operations/health/checks/blockers.js';
 import { assertAgentsFit } from '../../../src/operations/job/operate.js';
 import { encodeJson } from '../../../src/state/index.js';
 import { spec, THREE } from '../../support/cluster/spec/example.js';
+import { foundBy } from '../../support/health.js';
 import { MemoryStore } from '../../support/state/memory-store.js';
 
 const [MEMBER] = THREE;
@@ -60,6 +62,17 @@ describe('after a deploy by', () => {
 test('only the store counts where agents must not be asked', async () => {
   expect(await oldAgentsError(await deployed('0.4.0', MEMBER, 'running', 'old'), false)).toBeNull();
   expect(await oldAgentsError(await deployed('0.3.0', MEMBER, 'running', 'old'), false)).not.toBeNull();
+});
+
+test('old agents explain all other problems of status, which asks them only if a node reports too little', async () => {
+  const found = async (build: keyof typeof BUILDS, status: object) => {
+    const environment = await deployed(build, MEMBER, 'running', 'old');
+    return await foundBy(oldAgents, { environment, observation: { nodes: [{ status }] } });
+  };
+  const refusal = { code: 'QRT-OLD-AGENTS', severity: 'error', explains: 'all' };
+  expect(await found('0.4.0', {})).toMatchObject([refusal]);
+  expect(await found('0.4.0', { observations: {} })).toEqual([]);
+  expect(await found('0.3.0', { observations: {} })).toMatchObject([refusal]);
 });
 
 test('old agents stop every operation but a destroy and a restore', async () => {
