@@ -19,7 +19,8 @@ test('"Getting started" does what it says, typed at a terminal', () =>
     await reader.next(/kv\/data\/hello/);
     await reader.type('npx quorate certs status lab', /CA of nodes \S+ \d{4}-\S+ \d+ days CA of operators/);
     await reader.lose('lab', 1, 'power');
-    await reader.type('npx quorate status lab', /QRT-DOWN .*`npx quorate deploy lab`\.$/, { code: 1 });
+    const advice = /QRT-DOWN .*`npx quorate deploy lab`\. As a result: QRT-TOLERANCE [^`]*$/;
+    await reader.type('npx quorate status lab', advice, { code: 1 });
     await reader.type(
       'npx quorate deploy lab',
       /destroyed after [\d.]+ s repaired .* write gap .* report: .* address = (?!.*Next:)/,

@@ -119,7 +119,10 @@ sed -i '1i # Ansible managed' /etc/vault.d/vault.hcl`);
     const logged = async (name: string) => (await onAll(`grep -c app/afterwards /var/log/${name} || true`)).sort();
     await expect.poll(() => logged('open')).toEqual(['0', '0', '2']);
     expect(await logged('closed')).toEqual(['0', '0', '0']);
-    expect(await findings(/^(clients|old installation|audit devices)/)).toMatchObject([{ result: 'ok' }]);
+    expect(await findings(/^(clients|old installation|audit devices)/)).toMatchObject([
+      { check: 'old installation', result: 'ok' },
+      { check: 'audit devices', result: 'warn', code: 'QRT-AUDIT-DEVICE' },
+    ]);
     const root = site.old.client(site.servers[0]);
     await root.audit.disable('closed').finally(() => root.close());
     await site.expectTakenOver();

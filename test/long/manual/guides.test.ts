@@ -200,9 +200,8 @@ describe('the guides, typed in a new project', { timeout: 1_800_000 }, () => {
       reader.page('guides/restore', async () => {
         const afterTotalLoss = async () => {
           await reader.lose('prod', 3, 'disk');
-          await reader.type('npx quorate status prod', /QRT-TOTAL-LOSS .*restore prod --snapshot latest`\.$/, {
-            code: 1,
-          });
+          const advice = /QRT-TOTAL-LOSS .*restore prod --snapshot latest`\. As a result: [^`]*$/;
+          await reader.type('npx quorate status prod', advice, { code: 1 });
           await reader.next(/waits for a restore.*QRT-KEYS-WITHOUT-CLUSTER/, { code: 1 });
           await reader.next(/is the leader of 3 voters/);
           await reader.next();

@@ -18,13 +18,14 @@ describe('three people who have only the package', { timeout: 1_800_000 }, () =>
     await reader.remove();
   });
 
-  /** Types nothing but the commands in the last fix of `status`, until the cluster is healthy. */
+  /** Types nothing but the commands in the first fix of `status`, until the cluster is healthy. */
   async function followStatus(): Promise<string[]> {
     const typed: string[] = [];
     for (let round = 0; round < 10; round += 1) {
       const said = await reader.type('npx quorate status team', /^team: /, { code: null });
       if (said.includes('team: healthy')) return typed;
-      const commands = [...said.slice(said.lastIndexOf('\nQRT-')).matchAll(/`([^`]+)`/g)].map(([, line = '']) => line);
+      const [, cause = ''] = said.split(/\n(?=QRT-[A-Z-]+ )/);
+      const commands = [...cause.matchAll(/`([^`]+)`/g)].map(([, line = '']) => line);
       const lines = commands.flatMap((line) =>
         line.includes('SHARE') ? [1, 3].map((holder) => line.replace('SHARE', `shares/share-${holder}-*`)) : line,
       );
