@@ -24,7 +24,8 @@ interface Site {
   readonly address: string;
   /** Returns the variables with which commands see this stack. @param peers undefined: without the hardware */
   declare(engine: string, peers: object | undefined): Record<string, string>;
-  stop(): Promise<void>;
+  /** @param variables of the last deploy */
+  stop(variables: Record<string, string>): Promise<void>;
 }
 
 async function hosts(kind: Kind): Promise<Site> {
@@ -46,7 +47,7 @@ async function machines(kind: Kind): Promise<Site> {
   const own = await OwnMachines.start({ kind: 'nspawn' });
   const STEP = Buffer.from(HARDWARE[kind].install).toString('base64');
   const declare: Site['declare'] = (ENGINE, peers) => ({ ENGINE, STEP, PEERS: JSON.stringify(peers ?? {}) });
-  return { rig: own.rig, access: own.access, address: own.entry, declare, stop: () => own.end() };
+  return { rig: own.rig, access: own.access, address: own.entry, declare, stop: (variables) => own.end(variables) };
 }
 
 describe
@@ -104,7 +105,7 @@ describe
     await quorate('snapshot take');
     firstSnapshot = (await site.access.environment.snapshots.list())[0]?.id ?? '';
   }, timeout);
-  afterAll(() => site?.stop(), timeout);
+  afterAll(() => site?.stop(variables), timeout);
 
   test('the doctor finds the device of every node', async () => {
     expect((await quorate('doctor')).match(/^ok +seal \S+ +the (TPM|HSM) unwraps its key/gm)).toHaveLength(3);

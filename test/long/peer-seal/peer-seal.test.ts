@@ -134,14 +134,12 @@ describe.each(ENGINES)('a peer seal of %s', (engine) => {
   test('is not given to a removed node that still has its certificate, and is rotated again', async () => {
     const [, removed] = leaderAndFollower(await lab.status());
     await killMachine(access, removed);
-    await until(
-      'the node is removed',
-      async () => {
-        const { exitCode, text } = await quorate(['node', 'remove', lab.environment, removed]);
-        return exitCode === 0 || { not: text };
-      },
-      BACK_MS,
-    );
+    const isDown = async () => {
+      const { nodes } = await lab.status();
+      return nodes.some(({ id, state }) => id === removed && state === 'down') || { not: nodes };
+    };
+    await until('the node is down', isDown, BACK_MS);
+    await succeeds('node', 'remove', lab.environment, removed);
     await switchOn(removed);
     const log = async () =>
       REAL

@@ -20,7 +20,7 @@ describe.runIf(HAS_RIG)(
       own.lab.wrapper = WITHOUT_SANDBOX;
       await own.deploy();
     }, timeout);
-    afterAll(() => own?.end(), timeout);
+    afterAll(() => own?.end(OPENBAO), timeout);
 
     test('sends the current engine to the new machine, tries both there, and wipes it', async () => {
       await own.access.prepareMount(own.entry);

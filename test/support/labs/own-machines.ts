@@ -166,13 +166,13 @@ export class OwnMachines {
     return await whileCounting(await CountingClient.start(this.access, this.entry, PAUSE_MS[this.kind]), work);
   }
 
-  async end(): Promise<void> {
+  /** Destroys what the tests have left, and expects that to succeed. @param variables of the last deploy */
+  async end(variables: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.access.close();
     try {
-      // What a failed test has left.
-      const { exitCode, text } = await this.lab.quorate(['destroy', this.lab.environment, '--auto-approve']);
-      if (exitCode !== 0) process.stderr.write(`${text}\n`);
+      const destroyed = await this.lab.quorate(['destroy', this.lab.environment, '--auto-approve'], { variables });
       await this.lab.remove();
+      expect(destroyed.exitCode, destroyed.text).toBe(0);
     } finally {
       this.cloud?.stop();
       await this.balancer?.stop();

@@ -40,7 +40,7 @@ export function observeStatus(
 }
 
 /**
- * Types the first command that status says to run, until the cluster is healthy.
+ * Types the first command that status says to run, until the cluster is healthy. Each command has to succeed.
  *
  * @param byHand comes before any command, and is done once for each distinct text that matches
  */
@@ -72,8 +72,8 @@ export async function followStatus(
     if (command === undefined) return;
     expect(printed.length, [...printed, JSON.stringify(problems)].join('\n')).toBeLessThan(MOST_COMMANDS);
     const outcome = await operator.quorate([...command, ...(CONSENT[command[0] ?? ''] ?? [])]);
-    const failure = outcome.exitCode === 0 ? '' : ` (failed: ${outcome.stderr.slice(-600)})`;
-    onTyped(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}${failure}`);
+    onTyped(`${command[0]} for ${problems.map(({ code }) => code).join(' ')}`);
+    expect(outcome.exitCode, `the advice \`quorate ${command.join(' ')}\` has failed:\n${outcome.text}`).toBe(0);
     printed.push(outcome.text);
   }
 }
