@@ -2,16 +2,13 @@ import { Command } from 'commander';
 import * as z from 'zod';
 import { findProjectDir, locationsOf, originalName } from '../environment/index.js';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { accountOf } from '../platforms/index.js';
+import { accountOf, siteIn } from '../platforms/index.js';
 import { deployCommand } from '../schema/index.js';
 import { bucketOf } from '../state/index.js';
 import { configurationOf } from '../terraform/synthesis.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 
-const operator = z.object({ site: z.object({ type: z.string() }).optional() });
-const synthesised = z.object({
-  resource: z.looseObject({ quorate_operator: z.record(z.string(), operator).optional() }).default({}),
-});
+const synthesised = z.object({ resource: z.looseObject({}).default({}) });
 
 /** `quorate permissions ENV`: prints what a stack needs in its cloud. */
 export function permissionsCommand(io: CommandIO = processIO): Command {
@@ -26,7 +23,7 @@ export function permissionsCommand(io: CommandIO = processIO): Command {
         const name = originalName(io.cwd, given);
         const location = bucketOf(locationsOf(findProjectDir(io.cwd)).stores[name]);
         const { resource } = synthesised.parse(configuration);
-        const account = await accountOf(Object.keys(resource), Object.values(resource.quorate_operator ?? {})[0]?.site);
+        const account = await accountOf(Object.keys(resource), siteIn(configuration));
         const { permissions, unknown, notes } = account.permissions(name, configuration, location);
         io.print(JSON.stringify(permissions, null, 2));
         for (const note of notes) io.note(note);
