@@ -10,6 +10,7 @@ type Created = (error: Error | null, stream: Duplex) => void;
 
 /** The same limit as in the agents that the AWS SDK makes itself. */
 const SOCKETS = 50;
+const PROXY_ANSWER_MS = 30_000;
 
 /**
  * An agent that connects through the proxy in `HTTPS_PROXY`, except to hosts in `NO_PROXY`; undefined when there is no
@@ -81,7 +82,7 @@ class ProxyAgent extends Agent {
     const { host = 'localhost', port = 443 } = options;
     const proxy = proxyFor(host, this.env);
     if (proxy === undefined) return super.createConnection(options, created);
-    throughProxy(proxy, host, port).then(
+    throughProxy(proxy, host, port, { timeout: PROXY_ANSWER_MS }).then(
       (socket) => created?.(null, connect({ ...options, socket, servername: options.servername || host })),
       (error: Error) => created?.(error, undefined as never),
     );

@@ -56,7 +56,9 @@ export async function webSocketStream(address: URL): Promise<Duplex> {
   const agent = address.protocol === 'wss:' ? proxyAgent() : undefined;
   const socket = new WebSocket(address, { agent, perMessageDeflate: false });
   // A failure closes the stream, also while it has no reader.
-  const stream = createWebSocketStream(socket, { allowHalfOpen: false }).on('error', () => undefined);
+  const stream = createWebSocketStream(socket).on('error', () => undefined);
+  // After a reset, the library only ends the stream. SSH fails its open requests when the stream closes.
+  stream.once('end', () => stream.destroy());
   const signal = AbortSignal.timeout(OPEN_MS);
   try {
     await once(socket, 'open', { signal });

@@ -28,7 +28,7 @@ export function serveTunnels(
     machine.on('data', (bytes) => socket.write(Buffer.concat([header(bytes.length), bytes])));
     machine.on('error', () => socket.destroy()).on('close', () => socket.end(Buffer.from([CLOSE, 0])));
     let left: Buffer = Buffer.alloc(0);
-    socket.on('close', () => machine.end());
+    socket.on('end', () => socket.end()).on('close', () => machine.end());
     socket.on('data', (bytes) => {
       left = Buffer.concat([left, bytes]);
       for (let frame = nextFrame(left); frame; frame = nextFrame(left)) {

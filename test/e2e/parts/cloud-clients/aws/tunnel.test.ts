@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { WebSocketServer } from 'ws';
 import { newSshKeyPair, SshPool } from '../../../../../src/channel/index.js';
 import { tunnelAddress, webSocketStream } from '../../../../../src/cloud-clients/aws/sdk-tunnel.js';
 import { tunnelServer } from '../../../../support/aws/tunnel-server.js';
@@ -87,6 +88,16 @@ describe('a tunnel through an Instance Connect endpoint', () => {
       dial: () => webSocketStream(tunnels.url),
     };
     await expect(new SshPool().engine(target, '/agent.sock')).rejects.toThrow(/handshake/);
+  });
+
+  it('closes when its connection is reset', async () => {
+    const endpoint = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+    endpoint.on('connection', (tunnel, { socket }) => tunnel.once('message', () => socket.resetAndDestroy()));
+    await once(endpoint, 'listening');
+    onTestFinished(() => endpoint.close());
+    const stream = await webSocketStream(new URL(`ws://127.0.0.1:${(endpoint.address() as AddressInfo).port}/`));
+    stream.resume().write('SSH-2.0');
+    await expect.poll(() => stream.destroyed, { timeout: 5_000 }).toBe(true);
   });
 
   it('fails with an error that says so when it does not open', async () => {
