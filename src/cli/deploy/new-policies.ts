@@ -1,12 +1,11 @@
 // The provider `vault` creates a policy by writing it, whether or not it exists. Its plan cannot show that.
 import { readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { readPolicy } from '../../engine/formats/index.js';
 import { EngineClient } from '../../engine/index.js';
-import { onCode, QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError, reasonOf } from '../../schema/index.js';
+import { tokenInFile } from '../login/token-origin.js';
 
 /** Values that are unknown until the apply are missing. */
 const values = z.object({
@@ -116,8 +115,7 @@ export async function compareWithCluster(
 export async function providersClient(env: NodeJS.ProcessEnv): Promise<EngineClient> {
   const { VAULT_ADDR: address, VAULT_CACERT: caFile, VAULT_TLS_SERVER_NAME: servername } = env;
   if (!address) throw new Error('VAULT_ADDR is not set');
-  const tokenFile = join(env['HOME'] ?? homedir(), '.vault-token');
-  const token = env['VAULT_TOKEN'] || (await readFile(tokenFile, 'utf8').catch(onCode('', 'ENOENT'))).trim();
+  const token = env['VAULT_TOKEN'] || (await tokenInFile(env));
   const tls = { ...(caFile && { ca: await readFile(caFile, 'utf8') }), ...(servername && { servername }) };
   return new EngineClient({ address, allowHttp: true, tls, token: () => token });
 }

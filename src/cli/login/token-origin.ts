@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type ClusterSpec, membersOf } from '../../cluster/index.js';
 import { personalKeyDirectory } from '../../custody/index.js';
 import { type Environment, environmentsIn } from '../../environment/index.js';
-import { type CommandIO, hexSha256, writeFileAtomically } from '../../lib/index.js';
+import { type CommandIO, hexSha256, textOf, writeFileAtomically } from '../../lib/index.js';
 import { ipOf, onCode, PORTS, reasonOf } from '../../schema/index.js';
 
 /** Longer than the engines' default for the longest lease, 32 days. */
@@ -60,7 +60,8 @@ export async function recordedOrigin(env: Variables, { paths }: Environment, tok
 /** The token in `~/.vault-token`; empty if there is none. */
 export async function tokenInFile(env: Variables): Promise<string> {
   const file = join(env['HOME'] ?? homedir(), '.vault-token');
-  return (await readFile(file, 'utf8').catch(onCode('', 'ENOENT', 'ENOTDIR'))).trim();
+  const bytes = await readFile(file).catch(onCode(null, 'ENOENT', 'ENOTDIR'));
+  return bytes === null ? '' : textOf(bytes, file).trim();
 }
 
 /** The tokens in the caller's variables. One without a record belongs to the address that was exported with it. */

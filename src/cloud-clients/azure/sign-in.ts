@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import * as z from 'zod';
-import { type AccessToken, cachedToken, endOfOutput, inTime, webJson } from '../../lib/index.js';
+import { type AccessToken, cachedToken, endOfOutput, inTime, textOf, webJson } from '../../lib/index.js';
 import { METADATA_ADDRESS, QuorateError, reasonOf } from '../../schema/index.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -101,7 +101,7 @@ function tokenIn(answer: unknown): AccessToken {
 /** The variable, or the content of the file that `NAME_FILE_PATH` names. */
 function valueIn(env: Variables, name: string): string | undefined {
   const file = env[`${name}_FILE_PATH`];
-  return env[name] || (file && readFileSync(file, 'utf8').trim());
+  return env[name] || (file && textOf(readFileSync(file), file).trim());
 }
 
 function isOn(value = ''): boolean {

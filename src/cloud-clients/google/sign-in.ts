@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { type AccessToken, cachedToken, webJson } from '../../lib/index.js';
+import { type AccessToken, cachedToken, textOf, webJson } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { impersonated, SCOPE } from './impersonation.js';
 
@@ -52,7 +52,8 @@ async function byLibrary(env: Variables): Promise<AccessToken> {
 /** The variable has the JSON itself, or the path of a file with it. No error quotes it. */
 function credentialsIn(named: string): object {
   try {
-    return JSON.parse(named.trimStart().startsWith('{') ? named : readFileSync(named.replace(/^~/, homedir()), 'utf8'));
+    const isJson = named.trimStart().startsWith('{');
+    return JSON.parse(isJson ? named : textOf(readFileSync(named.replace(/^~/, homedir()))));
   } catch {
     throw new Error('GOOGLE_CREDENTIALS is neither JSON nor the path of a file with JSON');
   }

@@ -12,11 +12,14 @@ import { playGoogle } from '../../../support/clouds/google/google.js';
 import { reachedHere } from '../../../support/clouds/here.js';
 import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
-async function fileWith(content: string, name = 'file'): Promise<string> {
+async function fileWith(content: string | Buffer, name = 'file'): Promise<string> {
   const file = join(await temporaryDir(), name);
   writeFileSync(file, content, { mode: 0o700 });
   return file;
 }
+
+/** As Windows PowerShell writes files. */
+const inUtf16 = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le');
 
 describe('signing in to Azure as Terraform does', () => {
   const cloud = playAzure();
@@ -38,9 +41,8 @@ describe('signing in to Azure as Terraform does', () => {
 
   test('takes a client secret, also from a file', async () => {
     expect(await known({ ...application, ARM_CLIENT_SECRET: DEPLOYER.secret })).toEqual(deployer);
-    expect(
-      await known({ ...application, ARM_CLIENT_SECRET_FILE_PATH: await fileWith(`${DEPLOYER.secret}\r\n`) }),
-    ).toEqual(deployer);
+    for (const content of [`${DEPLOYER.secret}\r\n`, inUtf16(DEPLOYER.secret)])
+      expect(await known({ ...application, ARM_CLIENT_SECRET_FILE_PATH: await fileWith(content) })).toEqual(deployer);
   });
 
   test('takes the token of a run of GitHub Actions', async () => {
@@ -101,6 +103,7 @@ describe('signing in to Google Cloud as Terraform does', () => {
     expect((await toGoogle({ GOOGLE_OAUTH_ACCESS_TOKEN: 'given', GOOGLE_CREDENTIALS })).token).toBe('given');
     expect(await known({ GOOGLE_CREDENTIALS })).toMatch(/^deployer@/);
     expect(await known({ GOOGLE_CREDENTIALS: await fileWith(GOOGLE_CREDENTIALS) })).toMatch(/^deployer@/);
+    expect(await known({ GOOGLE_CREDENTIALS: await fileWith(inUtf16(GOOGLE_CREDENTIALS)) })).toMatch(/^deployer@/);
   });
 
   test('impersonates a service account', async () => {
