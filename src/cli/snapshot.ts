@@ -19,7 +19,7 @@ import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
 import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
-import { allCopies, type SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
+import { allCopies, type SnapshotCopies, SnapshotDir, type StoredCopy } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
 import { asDayTwo, type DayTwoOptions, deployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
@@ -122,9 +122,12 @@ function copiesCommand(io: CommandIO): Command {
     .option('--json', 'print it as JSON', false)
     .action((name: string, { json }: { json: boolean }) =>
       onCopies(io, name, async ({ copies }) => {
-        const all = await allCopies(copies, ({ kind, id }) =>
-          io.note(`Warning: ${kind}/${id} is not listed, because its manifest is damaged or forged`),
-        );
+        const newer = new Set<string>();
+        const warn = ({ kind, id }: StoredCopy) => {
+          const reason = newer.has(id) ? NEWER_MANIFEST : 'its manifest is damaged or forged';
+          io.note(`Warning: ${kind}/${id} is not listed, because ${reason}`);
+        };
+        const all = await allCopies(copies, warn, (id) => newer.add(id));
         io.print(json ? JSON.stringify(all, null, 2) : renderSnapshots(all, paintFor(io.interactive, io.env)));
       }),
     );
@@ -154,18 +157,27 @@ async function onCopies(io: CommandIO, name: string, use: (opened: Opened) => Pr
 }
 
 const WHICH = 'id of the snapshot, or latest';
-const DAMAGED_MANIFEST = 'its manifest is damaged or cannot be read';
+const NEWER_MANIFEST = 'a newer Quorate wrote its manifest';
+
+/** The snapshots whose manifest cannot be used, and why. */
+function unreadable({ damaged, newer }: Record<'damaged' | 'newer', readonly string[]>): SnapshotVerdict[] {
+  return [
+    ...damaged.map((id) => ({ id, problem: 'its manifest is damaged or cannot be read' })),
+    ...newer.map((id) => ({ id, problem: NEWER_MANIFEST })),
+  ];
+}
 
 /** `quorate snapshot list ENV` */
 function listCommand(io: CommandIO): Command {
   const command = new Command('list').description('list the snapshots on this host and on machines, newest first');
   return reading(io, command, async (access, { json }) => {
-    const { kept, silent, damaged } = await storedSnapshots(access);
+    const { kept, silent, ...others } = await storedSnapshots(access);
+    const missing = unreadable(others);
     tellOfSilent(io, silent);
-    for (const id of damaged) io.note(`snapshot ${id} is missing: ${DAMAGED_MANIFEST}`);
+    for (const { id, problem } of missing) io.note(`snapshot ${id} is missing: ${problem}`);
     const listed = kept.map(({ manifest, ...where }) => ({ ...manifest, ...where }));
     io.print(json ? JSON.stringify(listed, null, 2) : renderKept(kept, paintFor(io.interactive, io.env)));
-    return silent.length + damaged.length === 0 ? EXIT.done : EXIT.failed;
+    return silent.length + missing.length === 0 ? EXIT.done : EXIT.failed;
   });
 }
 
@@ -243,10 +255,10 @@ async function verifySnapshots(
   access: ClusterAccess,
   id: string | undefined,
 ): Promise<{ verdicts: readonly SnapshotVerdict[]; silent: readonly string[] }> {
-  const { kept, silent, damaged } =
+  const { kept, silent, ...others } =
     id === undefined
       ? await storedSnapshots(access)
-      : { kept: [await findStored(access, id)], silent: [], damaged: [] };
+      : { kept: [await findStored(access, id)], silent: [], damaged: [], newer: [] };
   const verdicts: SnapshotVerdict[] = [];
   for (const one of kept) {
     const problem = await verifyStored(access, one).then(() => null, reasonOf);
@@ -254,7 +266,7 @@ async function verifySnapshots(
   }
   const allDeleted = kept.length > 0 && verdicts.length === 0;
   if (allDeleted) return await verifySnapshots(access, id);
-  return { verdicts: [...verdicts, ...damaged.map((one) => ({ id: one, problem: DAMAGED_MANIFEST }))], silent };
+  return { verdicts: [...verdicts, ...unreadable(others)], silent };
 }
 
 function tellOfSilent(io: CommandIO, silent: readonly string[]): void {

@@ -9,6 +9,8 @@ export const snapshotList = z.object({
   in_use: z.array(snapshotId).default([]),
   /** Those whose manifest is damaged. */
   damaged: z.array(snapshotId).optional(),
+  /** Those whose manifest has the format of a newer Quorate. */
+  newer: z.array(snapshotId).optional(),
 });
 export type SnapshotList = z.infer<typeof snapshotList>;
 

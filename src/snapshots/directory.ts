@@ -39,6 +39,8 @@ export interface SnapshotInventory {
   readonly snapshots: readonly SnapshotManifest[];
   /** Ids of those whose manifest is damaged or cannot be read. */
   readonly damaged: readonly string[];
+  /** Ids of those whose manifest has the format of a newer Quorate. */
+  readonly newer: readonly string[];
 }
 
 /** Snapshots of one environment on disk: an archive and its manifest each. A broken one is never listed. */
@@ -105,10 +107,10 @@ export class SnapshotDir {
     const names = await readdir(this.dir).catch(onCode([], 'ENOENT'));
     const stems = names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, -'.json'.length));
     const found = await mapLimited(stems, (id) => this.read(id));
-    return {
-      snapshots: newestFirst(found.filter((manifest) => typeof manifest === 'object')),
-      damaged: stems.filter((id, index) => found[index] === 'damaged' && snapshotId.safeParse(id).success),
-    };
+    const snapshots = newestFirst(found.filter((manifest) => typeof manifest === 'object'));
+    const idsOf = (state: 'damaged' | 'newer') =>
+      stems.filter((id, index) => found[index] === state && snapshotId.safeParse(id).success);
+    return { snapshots, damaged: idsOf('damaged'), newer: idsOf('newer') };
   }
 
   /** The manifest of a snapshot; `latest` is the newest one that is not in escrow. @throws QuorateError `QRT-SNAPSHOT-UNKNOWN` */
@@ -181,11 +183,6 @@ export class SnapshotDir {
 
   async has(id: string): Promise<boolean> {
     return typeof (await this.read(id)) === 'object';
-  }
-
-  /** Whether a snapshot is among the damaged ones only because a newer Quorate wrote its manifest. */
-  async hasNewerFormat(id: string): Promise<boolean> {
-    return isNewerFormat(tryParseJson((await textOf(this.manifestOf(id)).catch(onCode('', ...UNREADABLE))) ?? ''));
   }
 
   /** Whether a node got this snapshot from another node, or from a workstation. */
@@ -305,10 +302,12 @@ export class SnapshotDir {
     }
   }
 
-  private async read(id: string): Promise<SnapshotManifest | 'damaged' | undefined> {
+  private async read(id: string): Promise<SnapshotManifest | 'damaged' | 'newer' | undefined> {
     const text = await textOf(this.manifestOf(id)).catch(onCode('', ...UNREADABLE));
     if (text === undefined) return undefined;
-    const manifest = snapshotManifest.safeParse(tryParseJson(text)).data;
+    const stored = tryParseJson(text);
+    if (isNewerFormat(stored)) return 'newer';
+    const manifest = snapshotManifest.safeParse(stored).data;
     return manifest?.id === id ? manifest : 'damaged';
   }
 }

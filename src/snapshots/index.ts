@@ -3,7 +3,7 @@ export { copyAll, forgetLostCopies, thinOut, thinOutCopies, uncopied } from './c
 export { manifestIn, ObjectCopies } from './copies/object-copies.js';
 export { allCopies, fetchCopy, newestCopy } from './copies/read-copies.js';
 export type { OnNewer, SnapshotCopies, StoredCopy } from './copies/snapshot-copies.js';
-export { SnapshotDir } from './directory.js';
+export { SnapshotDir, type SnapshotInventory } from './directory.js';
 export { freeSpace } from './free-space.js';
 export { refuseNewer } from './newer-snapshots.js';
 export { isInFuture, newestFirst } from './order.js';

@@ -14,10 +14,10 @@ export function servedSnapshots(node: Node) {
   const dir = new SnapshotDir(node.home.snapshots);
   return {
     list: async (): Promise<SnapshotList> => {
-      const { snapshots, damaged } = await dir.inventory();
+      const { snapshots, damaged, newer } = await dir.inventory();
       const used = await mapLimited(snapshots, ({ id }) => isInUse(node, id, Date.now()));
       const in_use = snapshots.filter((_, index) => used[index]).map(({ id }) => id);
-      return { snapshots: [...snapshots], in_use, damaged: [...damaged] };
+      return { snapshots: [...snapshots], in_use, damaged: [...damaged], newer: [...newer] };
     },
 
     /** Reads the whole archive and compares every checksum. @throws QuorateError whose code shows what is wrong */

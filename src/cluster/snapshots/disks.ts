@@ -1,20 +1,18 @@
 import { createReadStream } from 'node:fs';
 import type { AgentClient } from '../../channel/index.js';
 import { hasCode, type SnapshotManifest } from '../../schema/index.js';
-import type { SnapshotDir } from '../../snapshots/index.js';
+import type { SnapshotDir, SnapshotInventory } from '../../snapshots/index.js';
 import type { ClusterPlatform, MachineView } from '../access.js';
 
 /** Each read is at least one request to the agent. */
 const READ_BYTES = 1024 * 1024;
 
 /** The snapshots on one machine's own disk. */
-export interface SnapshotDisk {
+export interface SnapshotDisk extends Omit<SnapshotInventory, 'snapshots'> {
   readonly machine: MachineView;
   readonly agent: AgentClient;
   /** By id. {@link Transfers} adds what it copies. */
   readonly snapshots: Map<string, SnapshotManifest>;
-  /** Ids of those whose manifest is damaged. */
-  readonly damaged: readonly string[];
   /** Ids of those that must not be deleted now. */
   readonly inUse: readonly string[];
 }
@@ -31,9 +29,9 @@ export async function snapshotDisks(
 ): Promise<{ readonly disks: readonly SnapshotDisk[]; readonly silent: readonly string[] }> {
   const ask = async (machine: MachineView): Promise<SnapshotDisk> => {
     const agent = await platform.agent(machine.id);
-    const { snapshots, in_use, damaged = [] } = await agent.snapshotList();
+    const { snapshots, in_use, damaged = [], newer = [] } = await agent.snapshotList();
     const byId = new Map(snapshots.map((manifest) => [manifest.id, manifest]));
-    return { machine, agent, snapshots: byId, damaged, inUse: in_use };
+    return { machine, agent, snapshots: byId, damaged, newer, inUse: in_use };
   };
   const machines = (await platform.machines()).filter((machine) => machine.ownDisk === true && isAsked(machine));
   const answers = await Promise.all(machines.map((machine) => ask(machine).catch(() => machine.id)));

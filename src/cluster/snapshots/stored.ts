@@ -26,6 +26,8 @@ export interface KeptSnapshots {
   readonly silent: readonly string[];
   /** Ids of snapshots whose manifest is damaged wherever they are. */
   readonly damaged: readonly string[];
+  /** Ids of snapshots whose manifest has the format of a newer Quorate. */
+  readonly newer: readonly string[];
 }
 
 /** Looks into the environment's directory and asks every machine that has a disk of its own. */
@@ -39,8 +41,11 @@ export async function storedSnapshots({ platform, snapshots }: Access): Promise<
       .sort((a, b) => Number(b === manifest.taken_by) - Number(a === manifest.taken_by));
     return { manifest, machine: here.has(manifest) ? null : (machines[0] ?? null), machines };
   });
-  const damaged = new Set([local, ...disks].flatMap((one) => one.damaged).filter((id) => !distinct.has(id)));
-  return { kept, silent, damaged: [...damaged].sort() };
+  const idsOf = (state: 'damaged' | 'newer') => {
+    const ids = new Set([local, ...disks].flatMap((one) => one[state]));
+    return [...ids].filter((id) => !distinct.has(id)).sort();
+  };
+  return { kept, silent, damaged: idsOf('damaged'), newer: idsOf('newer') };
 }
 
 /**
@@ -50,13 +55,13 @@ export async function storedSnapshots({ platform, snapshots }: Access): Promise<
  *   `QRT-OLDER-QUORATE`
  */
 export async function findStored(access: Access, id: string): Promise<StoredSnapshot> {
-  const { kept, silent, damaged } = await storedSnapshots(access);
+  const { kept, silent, damaged, newer } = await storedSnapshots(access);
   const latest = kept.find(({ manifest }) => isOrdinary(manifest));
   const found = id === 'latest' ? latest : kept.find(({ manifest }) => manifest.id === id);
+  refuseNewer(id, found?.manifest, newer);
   // Ids begin with the time.
   const meant = damaged.findLast((one) => (id === 'latest' ? one > (latest?.manifest.id ?? '') : one === id));
   if (meant !== undefined) {
-    if (await access.snapshots.hasNewerFormat(meant)) refuseNewer(id, found?.manifest, [meant]);
     throw new QuorateError(
       'QRT-SNAPSHOT-BROKEN',
       `the manifest of snapshot ${meant} is damaged or cannot be read`,

@@ -2,13 +2,15 @@ import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { type ClusterSpec, type PeerSealOrigin, peerStanzaOf, runtimeConfigurationOf } from '../../cluster/index.js';
-import { sha256Of, textOf } from '../../lib/index.js';
+import { sha256Of, textOf, tryParseJson } from '../../lib/index.js';
 import {
+  isNewerFormat,
   isOwnTransit,
   peerSealState,
   QuorateError,
   type SnapshotManifest,
   snapshotManifest,
+  writtenByNewer,
 } from '../../schema/index.js';
 import { type ArchiveInfo, generationsIn, peerFingerprintIn, verifyArchive } from '../../snapshots/index.js';
 import { canShare, toShamir } from './keys.js';
@@ -27,7 +29,7 @@ export interface SnapshotFile extends ArchiveInfo {
 /**
  * Verifies a snapshot file, and checks that machines of this stack can use its seal.
  *
- * @throws QuorateError `QRT-ADOPT` or `QRT-SNAPSHOT-BROKEN`
+ * @throws QuorateError `QRT-ADOPT`, `QRT-SNAPSHOT-BROKEN` or `QRT-OLDER-QUORATE`
  */
 export async function readSnapshotFile(path: string, spec: ClusterSpec): Promise<SnapshotFile> {
   if (!(await stat(path).catch(() => null))?.isFile()) {
@@ -88,13 +90,18 @@ function otherSeal(path: string, type: string | undefined): QuorateError {
   );
 }
 
-/** The manifest next to a snapshot file; null unless it describes the file with this checksum. */
+/**
+ * The manifest next to a snapshot file; null unless it describes the file with this checksum.
+ *
+ * @throws QuorateError `QRT-OLDER-QUORATE`
+ */
 export async function manifestOf(path: string, sha256: string): Promise<SnapshotManifest | null> {
   if (!path.endsWith('.snap')) return null;
-  try {
-    const manifest = snapshotManifest.parse(JSON.parse(textOf(await readFile(path.replace(/\.snap$/, '.json')))));
-    return manifest.sha256 === sha256 ? manifest : null;
-  } catch {
-    return null;
-  }
+  const file = path.replace(/\.snap$/, '.json');
+  const stored = await readFile(file)
+    .then((bytes) => tryParseJson(textOf(bytes)))
+    .catch(() => undefined);
+  if (isNewerFormat(stored)) throw writtenByNewer(file);
+  const manifest = snapshotManifest.safeParse(stored).data;
+  return manifest?.sha256 === sha256 ? manifest : null;
 }

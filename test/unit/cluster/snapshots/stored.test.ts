@@ -73,6 +73,7 @@ test('snapshots on machines and in the environment’s directory are listed toge
     ],
     silent: [],
     damaged: [],
+    newer: [],
   });
   expect(await findStored(all, 'latest')).toMatchObject({ machine: 'b-1' });
 });
@@ -94,6 +95,7 @@ test('a machine that does not answer is named, and the snapshots of the others a
     kept: [{ manifest, machine: 'a-1', machines: ['a-1'] }],
     silent: ['b-1'],
     damaged: [],
+    newer: [],
   });
   await expect(findStored(all, '20200101T000000Z-1')).rejects.toThrow(`newest is ${manifest.id}; b-1 did not answer`);
 });
@@ -117,10 +119,13 @@ test('a damaged manifest is named unless a replica is intact, and latest does no
   expect((await findStored(all, older.id)).manifest).toEqual(older);
 });
 
-test('a manifest of a newer format is refused, also as latest, and another snapshot is still found', async () => {
-  const all = access({});
-  const [older, newer] = [await keepIn(all.snapshots, 10), await keepIn(all.snapshots, 20)];
-  writeFileSync(all.snapshots.archiveOf(newer.id).replace(/snap$/, 'json'), JSON.stringify({ ...newer, schema: 2 }));
+test.each(['here', 'on a node'])('a newer manifest %s is refused, also as latest, but no other', async (where) => {
+  const a = await machine();
+  const all = access({ 'a-1': a });
+  const disk = where === 'here' ? all.snapshots : a.disk;
+  const [older, newer] = [await keepIn(disk, 10), await keepIn(disk, 20)];
+  writeFileSync(disk.archiveOf(newer.id).replace(/snap$/, 'json'), JSON.stringify({ ...newer, schema: 2 }));
+  expect(await storedSnapshots(all)).toMatchObject({ damaged: [], newer: [newer.id] });
   for (const id of ['latest', newer.id])
     await expect(findStored(all, id)).rejects.toMatchObject({ code: 'QRT-OLDER-QUORATE' });
   expect((await findStored(all, older.id)).manifest).toEqual(older);
