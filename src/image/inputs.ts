@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { notLocked, platformFor, readProjectLock, releaseName, systemFor } from '../engine/index.js';
 import {
-  AGENT_PROGRAM,
   type Architecture,
   type BaseSystem,
   digestOf,
@@ -94,11 +93,6 @@ export function readImageInputs(
 function keyOf(plugin: ImagePlugin): string {
   const { name, type, version, command } = plugin;
   return [isKmsPlugin(plugin) ? null : type, name, version, command && `as ${command}`].filter(Boolean).join(' ');
-}
-
-/** The agent's program, which machines start, and its checksum. */
-export function agentOfInputs({ agent }: Pick<ImageInputs, 'agent'>): { file: string; sha256: string } {
-  return { file: AGENT_PROGRAM, sha256: agent[AGENT_PROGRAM] ?? '' };
 }
 
 function machineInputs(

@@ -1,4 +1,4 @@
-import { chmod, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newSshKeyPair, type SshSession, type SshTarget } from '../../channel/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
@@ -10,7 +10,7 @@ import {
   QuorateError,
 } from '../../schema/index.js';
 import { architectureOf } from '../architecture.js';
-import { type AcquiredEngine, type BakeSources, imageDir } from '../process/bake.js';
+import { type AcquiredEngine, type BakeSources, imageDir, manifestOf, publishDraft } from '../process/bake.js';
 import { draftOf, removeAbandonedDrafts } from '../process/drafts.js';
 import { inspectImage } from '../process/verify.js';
 import { type Base, debianBase, EPOCH, unpackedBase } from './base.js';
@@ -18,7 +18,7 @@ import { customize } from './customize.js';
 import { clean, findings } from './hygiene.js';
 import { type NodeProgram, nodeProgram } from './node-runtime.js';
 import { program } from './program.js';
-import { manifestOf, programsOf } from './programs.js';
+import { programsOf } from './programs.js';
 import { provision } from './provision.js';
 import { waitForSession } from './remote.js';
 import { billOfMaterials } from './sbom.js';
@@ -214,11 +214,7 @@ class Bake {
     await this.bake.builders.remove(home);
     await rm(home, { recursive: true, force: true });
     await rm(join(this.draft, 'inner.json'));
-    if ((await inspectImage(this.path)).condition === 'damaged') await rm(this.path, { recursive: true, force: true });
-    await rename(this.draft, this.path).catch(async (error: unknown) => {
-      // Two bakes of the same image: the first to finish wins.
-      if ((await inspectImage(this.path)).condition !== 'intact') throw error;
-    });
+    await publishDraft(this.draft, this.path);
   }
 
   private manifest(): ImageManifest {

@@ -2,27 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheDirectory, sha256Of } from '../../lib/index.js';
 import type { Architecture, ImageInputs, ImageManifest } from '../../schema/index.js';
-import { agentOfInputs } from '../inputs.js';
-import { type AcquiredEngine, filesOf, manifestOfPlugins, pluginsIn } from '../process/bake.js';
+import { type AcquiredEngine, filesOf, pluginsIn } from '../process/bake.js';
 import { NODE_RUNTIME, type NodeProgram, nodePath } from './node-runtime.js';
 import type { ProgramFile } from './provision.js';
-
-/** The manifest of a machine image, before its files are known. */
-export function manifestOf(digest: string, inputs: ImageInputs, acquired: AcquiredEngine): ImageManifest {
-  const { engine, form } = inputs;
-  const { sha256, source } = acquired;
-  const file = `engine/${engine.name === 'openbao' ? 'bao' : 'vault'}`;
-  return {
-    schema: 1,
-    digest,
-    form,
-    engine: { name: engine.name, version: engine.version, sha256, source, file },
-    agent: agentOfInputs(inputs),
-    ...(inputs.machine?.updated && { updated: inputs.machine.updated }),
-    ...manifestOfPlugins(pluginsIn(acquired)),
-    files: {},
-  };
-}
 
 /** The programs of a machine, as files on this host. The manifest for the machine itself is written to `dir`. */
 export async function programsOf(

@@ -3,6 +3,7 @@ import { chmod, copyFile, link, mkdir, rename, rm, writeFile } from 'node:fs/pro
 import { dirname, join } from 'node:path';
 import { sha256Of } from '../../lib/index.js';
 import {
+  AGENT_PROGRAM,
   commandOf,
   type ImageInputs,
   type ImageManifest,
@@ -10,7 +11,6 @@ import {
   imageDigestOf,
   QuorateError,
 } from '../../schema/index.js';
-import { agentOfInputs } from '../inputs.js';
 import { draftOf, removeAbandonedDrafts } from './drafts.js';
 import { inspectImage } from './verify.js';
 
@@ -51,9 +51,7 @@ export async function bakeProcessImage(bake: BakeSources): Promise<{ digest: str
   const draft = await draftOf(path);
   try {
     await fill(draft, digest, bake);
-    // Check again: another deploy may have repaired it meanwhile.
-    if ((await inspectImage(path)).condition === 'damaged') await rm(path, { recursive: true, force: true });
-    await rename(draft, path).catch(keepIfIntact(path));
+    await publishDraft(draft, path);
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
@@ -62,7 +60,8 @@ export async function bakeProcessImage(bake: BakeSources): Promise<{ digest: str
 
 async function fill(draft: string, digest: string, { assets, inputs, acquire }: BakeSources): Promise<void> {
   const engine = await acquire();
-  const file = `engine/${inputs.engine.name === 'openbao' ? 'bao' : 'vault'}`;
+  const manifest = manifestOf(digest, inputs, engine);
+  const { file } = manifest.engine;
   await mkdir(join(draft, 'engine'), { recursive: true });
   await placeEngine(engine, join(draft, file));
   const copied = { ...inputs.agent, ...inputs.templates };
@@ -74,22 +73,29 @@ async function fill(draft: string, digest: string, { assets, inputs, acquire }: 
       await chmod(join(draft, file), 0o755);
     }),
   ]);
-  const { name, version } = inputs.engine;
-  const manifest: ImageManifest = {
+  const files = {
+    ...copied,
+    [file]: engine.sha256,
+    ...Object.fromEntries(plugins.map((plugin) => [plugin.file, plugin.sha256])),
+  };
+  await writeFile(join(draft, 'manifest.json'), `${JSON.stringify({ ...manifest, files }, null, 2)}\n`);
+}
+
+/** The manifest of an image, before its files are known. */
+export function manifestOf(digest: string, inputs: ImageInputs, acquired: AcquiredEngine): ImageManifest {
+  const { engine, form } = inputs;
+  const { sha256, source } = acquired;
+  const file = `engine/${engine.name === 'openbao' ? 'bao' : 'vault'}`;
+  return {
     schema: 1,
     digest,
-    form: inputs.form,
-    engine: { name, version, sha256: engine.sha256, source: engine.source, file },
-    agent: agentOfInputs(inputs),
+    form,
+    engine: { name: engine.name, version: engine.version, sha256, source, file },
+    agent: { file: AGENT_PROGRAM, sha256: inputs.agent[AGENT_PROGRAM] ?? '' },
     ...(inputs.machine?.updated && { updated: inputs.machine.updated }),
-    ...manifestOfPlugins(plugins),
-    files: {
-      ...copied,
-      [file]: engine.sha256,
-      ...Object.fromEntries(plugins.map((plugin) => [plugin.file, plugin.sha256])),
-    },
+    ...manifestOfPlugins(pluginsIn(acquired)),
+    files: {},
   };
-  await writeFile(join(draft, 'manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
 /** The plugins with their places in an image. All are in one directory, which is the engine's `plugin_directory`. */
@@ -103,7 +109,7 @@ export function filesOf<T extends ImagePlugin>(plugins: readonly T[]): readonly 
 }
 
 /** The part of a manifest that names the plugins: nothing when there is none. */
-export function manifestOfPlugins(plugins: readonly ImagePlugin[]): Pick<ImageManifest, 'plugins'> {
+function manifestOfPlugins(plugins: readonly ImagePlugin[]): Pick<ImageManifest, 'plugins'> {
   const entries = plugins.map(({ name, file, sha256, type, version, command }) => ({
     name,
     file,
@@ -138,9 +144,11 @@ async function placeEngine({ path, source }: AcquiredEngine, to: string): Promis
   await chmod(to, 0o755);
 }
 
-/** Two deploys may bake the same image at once: the first to finish wins, the other finds it done. */
-function keepIfIntact(path: string): (error: unknown) => Promise<void> {
-  return async (error) => {
+/** Makes a draft the image. Two deploys may bake it at once: the first to finish wins, the other finds it done. */
+export async function publishDraft(draft: string, path: string): Promise<void> {
+  // Check again: another deploy may have repaired it meanwhile.
+  if ((await inspectImage(path)).condition === 'damaged') await rm(path, { recursive: true, force: true });
+  await rename(draft, path).catch(async (error: unknown) => {
     if ((await inspectImage(path)).condition !== 'intact') throw error;
-  };
+  });
 }
