@@ -1,16 +1,16 @@
-import type { AgentChannel } from '../channel/index.js';
+import type { AgentChannel, SshKeyPair } from '../channel/index.js';
 import type { MachineDriver, MachineState } from './driver.js';
 import type { MachineRecord, MachineSpec } from './machine-record.js';
-import { NspawnDriver, type Operator } from './nspawn/nspawn-driver.js';
+import { NspawnDriver } from './nspawn/nspawn-driver.js';
 import { ProcessDriver } from './process/process-driver.js';
 
-/** All machines of this host, each with the driver that its image is made for. */
+/** All machines of this host, each with the driver that its image is made for. Both kinds have the same records. */
 export class LocalDriver implements MachineDriver {
   readonly #process: ProcessDriver;
   readonly #nspawn: NspawnDriver;
 
   /** @param root the environment store's root, `.quorate` of a project. */
-  constructor(root: string, operator: (environment: string) => Promise<Operator>) {
+  constructor(root: string, operator: (environment: string) => Promise<SshKeyPair>) {
     this.#process = new ProcessDriver(root);
     this.#nspawn = new NspawnDriver(root, operator);
   }
@@ -19,12 +19,12 @@ export class LocalDriver implements MachineDriver {
     return this.#kind(spec.driver).create(spec, signal);
   }
 
-  async claim(id: string): Promise<void> {
-    await (await this.#of(id)).claim(id);
+  claim(id: string): Promise<void> {
+    return this.#process.claim(id);
   }
 
-  async disown(id: string): Promise<void> {
-    await (await this.#of(id)).disown(id);
+  disown(id: string): Promise<void> {
+    return this.#process.disown(id);
   }
 
   async state(id: string, signal?: AbortSignal): Promise<MachineState> {
@@ -73,15 +73,15 @@ export class LocalDriver implements MachineDriver {
     await this.#process.sweep(environment, signal);
   }
 
-  async #of(id: string): Promise<MachineDriver> {
+  async #of(id: string): Promise<ProcessDriver | NspawnDriver> {
     return this.#kind((await this.get(id))?.driver ?? 'process');
   }
 
-  async #ofAll(environment: string): Promise<MachineDriver> {
+  async #ofAll(environment: string): Promise<ProcessDriver | NspawnDriver> {
     return this.#kind((await this.list(environment))[0]?.driver ?? 'process');
   }
 
-  #kind(driver: MachineRecord['driver']): MachineDriver {
+  #kind(driver: MachineRecord['driver']): ProcessDriver | NspawnDriver {
     return { nspawn: this.#nspawn, process: this.#process }[driver];
   }
 }

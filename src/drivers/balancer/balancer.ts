@@ -78,7 +78,7 @@ export class Balancer {
       return;
     }
     known?.close();
-    this.#targets.set(id, new Target(id, address, this.options, { changed: (target) => this.#changed(target) }));
+    this.#targets.set(id, new Target(id, address, this.options, (target) => this.#changed(target)));
   }
 
   /** Gives a target no new connections, and forgets it once its last connection has ended. */

@@ -36,12 +36,6 @@ export function nextHealth(
 /** The pieces of one answer follow each other within this time, in milliseconds. */
 const BETWEEN_MS = 25;
 
-/** What a target reports to its balancer. */
-interface TargetEvents {
-  /** Its state or its connections changed in a way that may matter to others. */
-  changed(target: Target): void;
-}
-
 /** One machine behind the balancer: its health, its connections, and how they end when it leaves. */
 export class Target {
   refused = 0;
@@ -59,7 +53,8 @@ export class Target {
     readonly id: string,
     readonly address: string,
     private readonly options: BalancerRules,
-    private readonly events: TargetEvents,
+    /** Called when its state or its connections have changed in a way that may matter to others. */
+    private readonly onChange: (target: Target) => void,
   ) {
     this.#check = new HealthCheck(address, options);
     this.#startWatching();
@@ -87,7 +82,7 @@ export class Target {
   relay(client: Socket, upstream: Socket): void {
     const relay = new Relay(client, upstream, () => {
       this.#relays.delete(relay);
-      if (this.#draining) this.events.changed(this);
+      if (this.#draining) this.onChange(this);
     });
     this.#relays.add(relay);
   }
@@ -154,7 +149,7 @@ export class Target {
     this.#timer = setTimeout(() => void this.#poll(watch), this.options.health_interval_ms);
     if (this.#health.state === before) return;
     this.#since = new Date();
-    this.events.changed(this);
+    this.onChange(this);
   }
 
   #stopWatching(): void {
@@ -172,23 +167,20 @@ export class Target {
 class HealthCheck {
   isPreferred = false;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false });
-  readonly #options: BalancerRules;
 
   constructor(
     readonly address: string,
-    options: BalancerRules,
-  ) {
-    this.#options = options;
-  }
+    private readonly options: BalancerRules,
+  ) {}
 
   /** Null when the target is healthy (HTTP 200 to 399), else the reason in a few words. */
   async run(): Promise<string | null> {
-    const signal = AbortSignal.timeout(this.#options.health_timeout_ms);
+    const signal = AbortSignal.timeout(this.options.health_timeout_ms);
     try {
       const status = await this.#get(signal);
       return status >= 200 && status < 400 ? null : `status ${status}`;
     } catch (error) {
-      return signal.aborted ? `no answer in ${this.#options.health_timeout_ms} ms` : reasonOf(error);
+      return signal.aborted ? `no answer in ${this.options.health_timeout_ms} ms` : reasonOf(error);
     }
   }
 
@@ -197,7 +189,7 @@ class HealthCheck {
   }
 
   async #get(signal: AbortSignal): Promise<number> {
-    const { health_port, health_path: path } = this.#options;
+    const { health_port, health_path: path } = this.options;
     const at = targetPort(this.address, health_port);
     let sent: ClientRequest | undefined;
     const onRequest = (request: ClientRequest) => (sent = request);

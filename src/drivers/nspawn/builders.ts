@@ -22,7 +22,7 @@ export const nspawnBuilders = {
     await remember(home, { name, fabric: null });
     const fabric = await makeFabric(home);
     await remember(home, { name, fabric: fabric.index });
-    const { address } = await plugIn(fabric, 0, name);
+    const address = await plugIn(fabric, 0, name);
     const root = await mountRoot({ lower, home });
     await put(await pathWithin(root, 'etc/ssh/ssh_host_ed25519_key'), hostKey, 0o600);
     await put(await pathWithin(root, 'root/.ssh/authorized_keys'), authorizedKey, 0o600);

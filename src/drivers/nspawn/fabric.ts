@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reasonOf } from '../../schema/index.js';
+import { METADATA_ADDRESS, reasonOf } from '../../schema/index.js';
 import { command } from './command.js';
 
 /**
@@ -11,23 +11,12 @@ export interface Fabric {
   readonly index: number;
 }
 
-/** A machine's connection to a fabric. */
-export interface Plug {
-  readonly fabric: Fabric;
-  /** 0 is the first zone. */
-  readonly zone: number;
-  readonly address: string;
-}
-
 // 198.18.0.0/15 is reserved for network tests: no host and no other network has these addresses.
 const BLOCKS = 32;
 const SUBNETS_PER_BLOCK = 16;
 const LARGEST_ZONES = SUBNETS_PER_BLOCK - 1;
 const FIRST_HOST = 10;
 const LAST_HOST = 254;
-
-/** Where every cloud's metadata service is. */
-const METADATA_ADDRESS = '169.254.169.254';
 
 /** Part of the output of `ip -json link`. */
 const links = z.array(z.object({ ifalias: z.string().optional() }));
@@ -126,11 +115,11 @@ export async function removeFabric(fabric: Fabric): Promise<void> {
 }
 
 /**
- * Gives a machine a network namespace with one link to the bridge of its zone, and an address there.
+ * Gives a machine a network namespace with one link to the bridge of its zone, and returns its address there.
  *
  * @param wanted the address that it had before; by default a free one
  */
-export async function plugIn(fabric: Fabric, zone: number, machine: string, wanted?: string): Promise<Plug> {
+export async function plugIn(fabric: Fabric, zone: number, machine: string, wanted?: string): Promise<string> {
   const own = namespaceOfMachine(machine);
   await ensureZone(fabric, zone);
   await command('ip', ['netns', 'add', own]);
@@ -153,7 +142,7 @@ export async function plugIn(fabric: Fabric, zone: number, machine: string, want
         ],
         own,
       );
-      return { fabric, zone, address };
+      return address;
     }
     throw new Error(wanted ? `${wanted} is another machine's` : `zone ${zone} of the fabric is full`);
   } catch (error) {

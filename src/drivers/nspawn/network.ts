@@ -55,7 +55,7 @@ export class EnvironmentNetwork {
       if (!zones.includes(zone)) await this.#write({ ...network, zones: [...zones, zone] });
       if (address && existsSync(`/run/netns/${namespaceOfMachine(machine)}`)) return address;
       const number = zones.includes(zone) ? zones.indexOf(zone) : zones.length;
-      return (await plugIn({ index }, number, machine, address)).address;
+      return await plugIn({ index }, number, machine, address);
     });
   }
 

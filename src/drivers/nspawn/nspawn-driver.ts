@@ -1,6 +1,6 @@
 import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { type AgentChannel, SshPool } from '../../channel/index.js';
+import { type AgentChannel, type SshKeyPair, SshPool } from '../../channel/index.js';
 import { endOfOutput, identityOf, isAlive, promptly, waitUntil, writeFileAtomically } from '../../lib/index.js';
 import { AGENT_SOCKET, type IdentityDocument, MACHINE_USERS, machineId, QuorateError } from '../../schema/index.js';
 import type { MachineDriver, MachineState } from '../driver.js';
@@ -15,13 +15,6 @@ import { agentJournal } from './journal.js';
 import { EnvironmentNetwork } from './network.js';
 import { mountRoot, unmountRoot } from './root.js';
 
-/** SSH key of the operators of an environment's machines. */
-export interface Operator {
-  /** Secret. */
-  readonly privateKey: string;
-  readonly publicKey: string;
-}
-
 const START_MS = 60_000;
 const POWER_OFF_MS = 25_000;
 const ANSWER_MS = 2_000;
@@ -34,16 +27,16 @@ const inFlight = new InFlight();
  * Nspawn machines on this host, run by systemd-nspawn: each has its own systemd, sshd and network, boots from a baked
  * image and keeps its changes in a layer above it. They survive the process that created them; only root can run them.
  */
-export class NspawnDriver implements MachineDriver {
+export class NspawnDriver implements Omit<MachineDriver, 'claim' | 'disown'> {
   readonly #root: string;
-  readonly #operator: (environment: string) => Promise<Operator>;
+  readonly #operator: (environment: string) => Promise<SshKeyPair>;
   readonly #pool = new SshPool();
 
   /**
    * @param root the environment store's root, `.quorate` of a project.
    * @param operator the SSH key that the machines of an environment accept
    */
-  constructor(root: string, operator: (environment: string) => Promise<Operator>) {
+  constructor(root: string, operator: (environment: string) => Promise<SshKeyPair>) {
     this.#root = resolve(root);
     this.#operator = operator;
   }
@@ -54,16 +47,6 @@ export class NspawnDriver implements MachineDriver {
       const adopted = await this.#adopt(spec, signal);
       return adopted ?? (await this.#make(spec, signal));
     });
-  }
-
-  async claim(id: string): Promise<void> {
-    const record = await this.get(id);
-    if (record && !record.claimed) await write({ ...record, claimed: true });
-  }
-
-  async disown(id: string): Promise<void> {
-    const record = await this.get(id);
-    if (record?.claimed) await write({ ...record, claimed: false });
   }
 
   async state(id: string, signal?: AbortSignal): Promise<MachineState> {

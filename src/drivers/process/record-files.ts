@@ -1,7 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { writeFileAtomically } from '../../lib/index.js';
-import { machineId } from '../../schema/index.js';
+import { machineId, onCode } from '../../schema/index.js';
 import { type MachineRecord, machineFiles, machineRecord, readRecord } from '../machine-record.js';
 
 /** A machine found under the store's root: its record, and the directory with it, which is not its home in a copy. */
@@ -19,10 +19,7 @@ export function machinesDir(root: string, environment: string): string {
 
 /** Names of the directories in a directory that may be missing. */
 export async function subdirs(path: string): Promise<string[]> {
-  const entries = await readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return [];
-    throw error;
-  });
+  const entries = await readdir(path, { withFileTypes: true }).catch(onCode([], 'ENOENT', 'ENOTDIR'));
   return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name);
 }
 

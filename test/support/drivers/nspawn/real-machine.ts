@@ -37,7 +37,7 @@ export class RealMachines {
   async boot(zone: number): Promise<RealMachine> {
     const name = `t-${Math.random().toString(36).slice(2, 10)}`;
     const home = join(this.dir, name);
-    const { address } = await plugIn(this.fabric, zone, name);
+    const address = await plugIn(this.fabric, zone, name);
     const [host, operator] = await Promise.all([newSshKeyPair('host'), newSshKeyPair('operator')]);
     const target = { host: address, user: 'root', privateKey: operator.privateKey, hostKey: host.publicKey };
     const machine = { name, home, root: join(home, 'root'), address, target };
