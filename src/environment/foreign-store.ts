@@ -1,8 +1,10 @@
 import { readSpec } from '../cluster/index.js';
-import { hasCode, QuorateError } from '../schema/index.js';
+import { onCode, QuorateError } from '../schema/index.js';
 import { DiskStore, readIdentity } from '../state/index.js';
 import type { Environment } from './environment.js';
 import { ownPrefix } from './store-locations.js';
+
+const unlessDamaged = onCode(undefined, 'QRT-STORE-CORRUPT');
 
 /**
  * Checks that the store, and the machines in the environment's directory, belong to the environment of this name.
@@ -26,11 +28,6 @@ export async function assertOwnStore(environment: Environment): Promise<void> {
     `the store in ${store.location} belongs to another environment that is also called ${name}: its ID is ${identity.id}, and the machine ${stranger.id} has ${stranger.identity}`,
     'Nothing was changed. Put back the store that these machines were deployed with, or correct its location in cdktf.json.',
   );
-}
-
-function unlessDamaged(error: unknown): undefined {
-  if (hasCode(error, 'QRT-STORE-CORRUPT')) return undefined;
-  throw error;
 }
 
 /** The error for a store that holds the records of `owner`. */

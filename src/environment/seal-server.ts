@@ -20,16 +20,9 @@ export async function prepareSealServer(
   machine: Machine,
   engine: EngineRelease,
 ): Promise<SealServer> {
-  const cluster = sealClusterName(environment.name);
-  await enrol(environment, {
-    machine_id: machine.id,
-    address: machine.address,
-    cluster_name: cluster,
-    balancer_address: null,
-    kind: 'seal',
-  });
+  await enrolAsSeal(environment, machine);
   const agent = await environment.agent(machine.id);
-  await agent.configure({ configuration: configurationOf(cluster, engine) });
+  await agent.configure({ configuration: configurationOf(sealClusterName(environment.name), engine) });
   const keyName = keyNameOf(environment.name);
   await agent.prepareTransit(keyName);
   return {
@@ -44,13 +37,16 @@ export async function prepareSealServer(
 export async function enrolSealServer(environment: Environment): Promise<void> {
   const server = await findSealServer(environment);
   if (!server || (await (await environment.platformClient()).state(server.id)) !== 'running') return;
-  const { id, address } = server;
+  await enrolAsSeal(environment, server);
+}
+
+async function enrolAsSeal(environment: Environment, { id, address }: Machine): Promise<void> {
   const cluster_name = sealClusterName(environment.name);
   await enrol(environment, { machine_id: id, address, cluster_name, balancer_address: null, kind: 'seal' });
 }
 
 /** Cluster name in the seal server's certificate. */
-export function sealClusterName(environment: string): string {
+function sealClusterName(environment: string): string {
   return `${environment}-seal`;
 }
 

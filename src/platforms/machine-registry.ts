@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { serialized } from '../lib/index.js';
-import { host, imageDigest, machineId } from '../schema/index.js';
-import { type EnvironmentStore, encodeJson, isStoreKey, readDocument, StoreConflict } from '../state/index.js';
+import { host, imageDigest, machineId, onCode } from '../schema/index.js';
+import { type EnvironmentStore, encodeJson, isStoreKey, readDocument } from '../state/index.js';
 
 const DIR = 'machines/';
 
@@ -66,11 +66,7 @@ export class MachineRegistry {
 
   /** When two deploys enroll a machine at the same time, the first record is kept. */
   async add(made: EnrolledMachine): Promise<void> {
-    try {
-      await this.store.put(keyOf(made.id), encodeJson(made), { absent: true });
-    } catch (error) {
-      if (!(error instanceof StoreConflict)) throw error;
-    }
+    await this.store.put(keyOf(made.id), encodeJson(made), { absent: true }).catch(onCode(null, 'QRT-STORE-CONFLICT'));
   }
 
   async change(

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { QuorateError } from '../schema/index.js';
-import { type EnvironmentStore, type PutCondition, StoreConflict } from './environment-store.js';
+import { onCode, QuorateError } from '../schema/index.js';
+import type { EnvironmentStore, PutCondition } from './environment-store.js';
 
 /**
  * Checks that the storage evaluates the conditions of writes. Some servers with the API of S3 accept the headers and
@@ -11,13 +11,7 @@ import { type EnvironmentStore, type PutCondition, StoreConflict } from './envir
 export async function assertConditionalWrites(store: EnvironmentStore): Promise<void> {
   const key = `working/check-${randomBytes(4).toString('hex')}`;
   const isWritten = (condition: PutCondition) =>
-    store.put(key, randomBytes(16), condition).then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof StoreConflict) return false;
-        throw error;
-      },
-    );
+    store.put(key, randomBytes(16), condition).then(() => true, onCode(false, 'QRT-STORE-CONFLICT'));
   const etag = await store.put(key, randomBytes(16));
   try {
     if (await isWritten({ absent: true })) throw unsupported(store, 'it ignores If-None-Match');

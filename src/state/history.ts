@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { onCode } from '../schema/index.js';
-import { type EnvironmentStore, encodeJson, readDocument, StoreConflict } from './environment-store.js';
+import { type EnvironmentStore, encodeJson, readDocument } from './environment-store.js';
 import { type JournalEntry, journalEntry, listOperations, readEntries } from './journal.js';
 
 const DIR = 'history/operations/';
@@ -18,12 +18,8 @@ export async function pruneJournal(store: EnvironmentStore, keep = 50): Promise<
   for (const keys of old.toReversed()) {
     const document: z.infer<typeof past> = { schema: 1, entries: await legible(store, keys) };
     const [, token = ''] = keys[0]?.split('/') ?? [];
-    try {
-      await store.put(`${DIR}${token}`, encodeJson(document), { absent: true });
-    } catch (error) {
-      // An interrupted run has kept the whole operation, and deleted some of its entries since.
-      if (!(error instanceof StoreConflict)) throw error;
-    }
+    // An interrupted run may have kept the whole operation, and deleted some of its entries since.
+    await store.put(`${DIR}${token}`, encodeJson(document), { absent: true }).catch(onCode(null, 'QRT-STORE-CONFLICT'));
     for (const key of keys) await store.delete(key);
   }
 }

@@ -1,8 +1,8 @@
 // Whose store this is, and the errors for a store that does not describe its environment.
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
-import { environmentName, QuorateError } from '../schema/index.js';
-import { decodeJson, type EnvironmentStore, encodeJson, StoreConflict } from './environment-store.js';
+import { environmentName, onCode, QuorateError } from '../schema/index.js';
+import { type EnvironmentStore, encodeJson, readDocument } from './environment-store.js';
 
 interface Owner {
   readonly name: string;
@@ -21,8 +21,7 @@ export type Identity = z.infer<typeof document>;
 
 /** The identity in a store. Undefined before the first deploy, and in a store from before 0.2.0. */
 export async function readIdentity(store: EnvironmentStore): Promise<Identity | undefined> {
-  const value = await store.get(KEY);
-  return value ? decodeJson(document, value.body, KEY) : undefined;
+  return await readDocument(store, KEY, document);
 }
 
 /**
@@ -33,11 +32,8 @@ export async function readIdentity(store: EnvironmentStore): Promise<Identity | 
 export async function ensureIdentity({ name, store }: Owner, id: string = randomUUID()): Promise<Identity | undefined> {
   const present = await readIdentity(store);
   if (present) return present;
-  try {
-    await store.put(KEY, encodeJson({ schema: 1, id, environment: name } satisfies Identity), { absent: true });
-  } catch (error) {
-    if (!(error instanceof StoreConflict)) throw error;
-  }
+  const identity: Identity = { schema: 1, id, environment: name };
+  await store.put(KEY, encodeJson(identity), { absent: true }).catch(onCode(undefined, 'QRT-STORE-CONFLICT'));
   return await readIdentity(store);
 }
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hasCode, type StepRecord } from '../schema/index.js';
+import { onCode, type StepRecord } from '../schema/index.js';
 import type { EnvironmentStore } from './environment-store.js';
 import { type JournalEntry, listOperations, readEntries, WHOLE } from './journal.js';
 
@@ -30,10 +30,6 @@ export async function interruptedSteps(
  * Empty if an entry cannot be parsed: a command for emergencies must not fail because of a record that it hardly needs.
  */
 async function readable(store: EnvironmentStore, keys: readonly string[]): Promise<readonly JournalEntry[]> {
-  try {
-    return (await readEntries(store, keys)).map(({ entry }) => entry);
-  } catch (error) {
-    if (hasCode(error, 'QRT-STORE-CORRUPT', 'QRT-OLDER-QUORATE')) return [];
-    throw error;
-  }
+  const placed = await readEntries(store, keys).catch(onCode([], 'QRT-STORE-CORRUPT', 'QRT-OLDER-QUORATE'));
+  return placed.map(({ entry }) => entry);
 }

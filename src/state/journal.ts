@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
+import { Serializer } from '../lib/index.js';
 import { type AnyStep, describeStep, stepRecord, visible } from '../schema/index.js';
 import { who } from './actor.js';
 import { type EnvironmentStore, encodeJson, readDocument, StoreConflict } from './environment-store.js';
@@ -21,7 +22,7 @@ export interface PlacedEntry {
  */
 export class Journal {
   private next = 1;
-  private turn: Promise<unknown> = Promise.resolve();
+  private readonly turns = new Serializer();
 
   constructor(
     private readonly store: EnvironmentStore,
@@ -39,9 +40,7 @@ export class Journal {
     const when = new Date().toISOString();
     const named = step === WHOLE ? { step } : { step: describeStep(step), what: { ...step } };
     const entry: JournalEntry = { schema: 1, operation: id, kind, who: who(), when, token, ...named, ...note };
-    const written = this.turn.then(() => this.append(entry));
-    this.turn = written.catch(() => {});
-    return written;
+    return this.turns.run(() => this.append(entry));
   }
 
   /**

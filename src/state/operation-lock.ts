@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ownProcess } from '../lib/index.js';
+import { ownProcess, Serializer } from '../lib/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
 import { who } from './actor.js';
 import {
@@ -79,7 +79,8 @@ export class OperationLock {
   /** Rejects when the lock is lost. */
   private readonly gone: Promise<never>;
   private heartbeat: NodeJS.Timeout | undefined;
-  private turn: Promise<unknown> = Promise.resolve();
+  /** Heartbeat, checks and release write the same record. Without turns, they would take each other for a rival. */
+  private readonly turns = new Serializer();
   private released = false;
   /** Since when the store owes an answer, on the clock of `written`; null when it has given the last one. */
   private asked: number | null = null;
@@ -153,7 +154,7 @@ export class OperationLock {
    * passed on: a lease that cannot be read does not count as held, but may do so again until it has run out.
    */
   assertHeld(): Promise<void> {
-    return Promise.race([this.serialized(() => this.confirm()), this.gone]);
+    return Promise.race([this.turns.run(() => this.confirm()), this.gone]);
   }
 
   /**
@@ -166,7 +167,7 @@ export class OperationLock {
     clearTimeout(this.heartbeat);
     // The store may owe an answer for minutes.
     if (this.loss.signal.aborted) return;
-    await this.serialized(async () => {
+    await this.turns.run(async () => {
       if (this.released) return;
       this.released = true;
       if (this.loss.signal.aborted) return;
@@ -246,15 +247,6 @@ export class OperationLock {
     clearTimeout(this.heartbeat);
     if (!this.released) this.loss.abort(error);
     return error;
-  }
-
-  /**
-   * Heartbeat, checks and release write the same record. They take turns, or they would take each other for a rival.
-   */
-  private serialized<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.turn.then(work);
-    this.turn = result.catch(() => {});
-    return result;
   }
 }
 

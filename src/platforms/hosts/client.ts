@@ -18,7 +18,7 @@ import {
   servicesLayout,
 } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
-import { type Faults, type Hosting, type ListedMachine, noMachine, type PlatformClient } from '../client.js';
+import type { Faults, Hosting, ListedMachine, PlatformClient } from '../client.js';
 import type { EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { hostingOf } from './hosting.js';
@@ -109,7 +109,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async channel(id: string): Promise<AgentChannel> {
-    const machine = this.#registry.recent((one) => one.id === id) ?? (await this.#known(id));
+    const machine = this.#registry.recent((one) => one.id === id) ?? (await this.#servers.known(id));
     if (hasPortBlock(machine.address)) return tunnelChannel(() => this.#tunnels.to(machine), this.#socketOf(machine));
     const { address: host, host_key: hostKey } = machine;
     const target = { host, user: MACHINE_USERS.operator, privateKey: await this.owner.sshKey(), hostKey };
@@ -118,7 +118,7 @@ export class HostsClient implements PlatformClient {
 
   /** A container's host key is known already: it was read on its host, before the first boot. */
   async meet(id: string, signal?: AbortSignal): Promise<void> {
-    const machine = await this.#known(id);
+    const machine = await this.#servers.known(id);
     let asked = Date.now();
     const hasFailed = async () => {
       if (Date.now() - asked < FAILED_MS) return false;
@@ -141,7 +141,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async logs(id: string, lines: number, signal?: AbortSignal) {
-    const machine = await this.#known(id);
+    const machine = await this.#servers.known(id);
     const read = (node: HostedNode) => Promise.all([node.journal(lines), node.engineLog(lines)]);
     const [journal, engine] = await this.#servers.node(machine, read, { signal });
     const logs = [
@@ -152,7 +152,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async auditFile(id: string, name: string, signal?: AbortSignal): Promise<Buffer> {
-    return await this.#servers.node(await this.#known(id), (node) => node.auditFile(name), { signal });
+    return await this.#servers.node(await this.#servers.known(id), (node) => node.auditFile(name), { signal });
   }
 
   async claim(id: string): Promise<void> {
@@ -172,7 +172,7 @@ export class HostsClient implements PlatformClient {
   }
 
   async mark(id: string, identity: string): Promise<void> {
-    const machine = await this.#known(id);
+    const machine = await this.#servers.known(id);
     if (machine.identity === identity) return;
     await this.#servers.node(machine, (node) => node.mark(identity));
     await this.#registry.change(id, { identity });
@@ -191,7 +191,7 @@ export class HostsClient implements PlatformClient {
 
   /** A machine that Terraform's state has stays listed, as gone, until Terraform releases it. */
   async sweep(id: string): Promise<void> {
-    const { claimed } = await this.#known(id);
+    const { claimed } = await this.#servers.known(id);
     await this.hosting.wipe(id);
     if (!claimed) await this.release(id);
   }
@@ -211,14 +211,8 @@ export class HostsClient implements PlatformClient {
     return await entryAsBalancer(this.owner.store, () => this.targets());
   }
 
-  async #known(id: string): Promise<EnrolledMachine> {
-    const machine = await this.#registry.get(id);
-    if (machine === undefined) throw noMachine(this.owner.name, id);
-    return machine;
-  }
-
   async #change(id: string, work: (node: HostedNode) => Promise<void>, signal?: AbortSignal): Promise<void> {
-    const machine = await this.#known(id);
+    const machine = await this.#servers.known(id);
     await this.#servers.node(machine, work, { signal, patient: true });
     this.#sightings.forget(id);
     this.#tunnels.forgive(machine);

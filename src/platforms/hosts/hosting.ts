@@ -17,7 +17,7 @@ import {
 import { hasTerminal, shared } from '../../lib/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError, reasonOf } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
-import { type HostAddresses, type HostedRequest, type Hosting, noMachine } from '../client.js';
+import type { HostAddresses, HostedRequest, Hosting } from '../client.js';
 import { type EnrolledMachine, hasRecordOf } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
 import { imageFileOf } from './compressed.js';
@@ -147,8 +147,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       return nodes.some((machine) => machine.id === id && lacksMembers(machine, nodes));
     },
     onServer: async (id, work, signal) => {
-      const machine = await registry.get(id);
-      if (machine === undefined) throw noMachine(environment, id);
+      const machine = await servers.known(id);
       const attempt = () => servers.shell(machine, (shell) => work(new ServerSystem(shell)), { signal });
       return await attempt().catch(async (error: unknown) => {
         // A reboot ends a login for which a password or a second factor was typed.
@@ -167,8 +166,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
         ),
       ),
     takeRedirects: async (id, from) => {
-      const machine = await registry.get(id);
-      if (machine === undefined) throw noMachine(environment, id);
+      const machine = await servers.known(id);
       const take = (shell: HostShell) =>
         new ServicesNode(shell, { environment, id }).takeRedirects(from, machine.address);
       await servers.shell(machine, take, { patient: true });

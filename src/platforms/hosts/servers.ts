@@ -26,6 +26,13 @@ export class Servers {
     return (await this.registry.all()).filter(hasAddress);
   }
 
+  /** The record of a machine. @throws QuorateError `QRT-NO-MACHINE` */
+  async known(id: string): Promise<EnrolledMachine> {
+    const machine = await this.registry.get(id);
+    if (machine === undefined) throw noMachine(this.environment, id);
+    return machine;
+  }
+
   /** All machines that the environment ever had, and its ID, which is null before a deploy has finished. */
   async records(): Promise<{ readonly machines: readonly EnrolledMachine[]; readonly identity: string | null }> {
     const [machines, identity] = await Promise.all([this.registry.all(), readIdentity(this.#store)]);

@@ -2,8 +2,7 @@ import { type AgentChannel, AgentClient, SshPool } from '../../channel/index.js'
 import type { MachineState } from '../../cluster/index.js';
 import { AGENT_SOCKET, endOfLog, MACHINE_USERS, QuorateError, type StatusReport } from '../../schema/index.js';
 import { entryAsBalancer, type Health, healthAt, silenceOf } from '../ask-agent.js';
-import type { Faults } from '../client.js';
-import { type ListedMachine, type Machine, noMachine, type PlatformClient } from '../client.js';
+import { type Faults, type ListedMachine, type Machine, noMachine, type PlatformClient } from '../client.js';
 import { consoleTail } from '../console-tail.js';
 import type { ClientOwner } from '../platform.js';
 import { Generations, type SetUp } from './records.js';
