@@ -12,7 +12,7 @@ export { assertOwnStore, foreignStore } from './foreign-store.js';
 export { imagesInUse, noteImage } from './images-used.js';
 export { endRefusal, forgetRefusal, lastRefusal, noteRefusal } from './last-refusal.js';
 export { updateMonitoring, writeMonitoring } from './monitoring.js';
-export { assertNoOldAgents, oldAgentsError } from './old-agents.js';
+export { assertNoOldAgents, assertNoOldAgentsAmong, oldAgentsError } from './old-agents.js';
 export { assertNotOlder } from './older-build.js';
 export { MOVED, openStore, STORAGE_TOKENS } from './open-store.js';
 export { CURRENT, knownOperatorKey, operatorKey, sshKeyPair } from './operator-key.js';

@@ -28,20 +28,29 @@ export async function oldAgentsError(environment: Environment, asksAgents = true
     return asksAgents && state === 'running' && (await hasOldAgent(environment, id)) ? [id] : [];
   });
   const old = (await Promise.all(checked)).flat().sort();
-  if (old.length === 0) return null;
-
-  const { version } = PREVIOUS;
-  return new QuorateError(
-    'QRT-OLD-AGENTS',
-    `${name} has machines from a Quorate older than ${version}, which this version cannot operate: ${old.join(', ')}`,
-    `Nothing was changed. Install Quorate ${version}, and run \`npx quorate deploy ${name}\` until it succeeds. Then install this version, and deploy again.`,
-  );
+  return old.length === 0 ? null : refusal(name, old, `\`npx quorate deploy ${name}\``);
 }
 
 /** @throws QuorateError `QRT-OLD-AGENTS`, see {@link oldAgentsError} */
 export async function assertNoOldAgents(environment: Environment): Promise<void> {
   const error = await oldAgentsError(environment);
   if (error) throw error;
+}
+
+/** Asks the agents of a store that is being rebuilt, and so records no deploy. @throws QuorateError `QRT-OLD-AGENTS` */
+export async function assertNoOldAgentsAmong(environment: Environment, ids: readonly string[]): Promise<void> {
+  const isOld = await Promise.all(ids.map((id) => hasOldAgent(environment, id)));
+  const old = ids.filter((_, index) => isOld[index]);
+  if (old.length > 0) throw refusal(environment.name, old, 'this command and then a deploy,');
+}
+
+function refusal(name: string, old: readonly string[], commands: string): QuorateError {
+  const { version } = PREVIOUS;
+  return new QuorateError(
+    'QRT-OLD-AGENTS',
+    `${name} has machines from a Quorate older than ${version}, which this version cannot operate: ${old.join(', ')}`,
+    `Nothing was changed. Install Quorate ${version}, and run ${commands} until it succeeds. Then install this version, and deploy again.`,
+  );
 }
 
 /** Agents do not report their revision, but the previous release is the first whose members report observations. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { THIS_BUILD } from '../../../src/cluster/index.js';
-import { type Environment, oldAgentsError } from '../../../src/environment/index.js';
+import { assertNoOldAgentsAmong, type Environment, oldAgentsError } from '../../../src/environment/index.js';
 import { oldAgents } from '../../../src/operations/health/checks/blockers.js';
 import { assertAgentsFit } from '../../../src/operations/job/operate.js';
 import { encodeJson } from '../../../src/state/index.js';
@@ -79,4 +79,11 @@ test('old agents stop every operation but a destroy and a restore', async () => 
   const environment = await deployed('0.3.0', MEMBER, 'running', 'old');
   for (const kind of ['destroy', 'restore']) await expect(assertAgentsFit(environment, kind)).resolves.toBeUndefined();
   await expect(assertAgentsFit(environment, 'deploy')).rejects.toMatchObject({ code: 'QRT-OLD-AGENTS' });
+});
+
+test('the agents decide for a store that is being rebuilt', async () => {
+  const among = async (agent: keyof typeof AGENTS) =>
+    assertNoOldAgentsAmong(await deployed('this version', MEMBER, 'running', agent), [MEMBER]);
+  await expect(among('old')).rejects.toMatchObject({ code: 'QRT-OLD-AGENTS' });
+  await expect(among('supported')).resolves.toBeUndefined();
 });

@@ -21,7 +21,7 @@ import {
   keepSealCredentials,
 } from '../../../custody/index.js';
 import { HostShell } from '../../../drivers/index.js';
-import type { Environment } from '../../../environment/index.js';
+import { assertNoOldAgentsAmong, type Environment } from '../../../environment/index.js';
 import { tryParseJson } from '../../../lib/index.js';
 import { hasRecordOf, MachineRegistry } from '../../../platforms/index.js';
 import { certificatesIn, credentialsIdOf, type Host, ipOf, QuorateError, sealKey } from '../../../schema/index.js';
@@ -61,9 +61,10 @@ export function rebuildSteps(environment: Environment, nodes: readonly FoundNode
       'Remove `signing_keys` from cdktf.json. Nothing was changed.',
     );
   }
+  const ids = nodes.map(({ identity }) => identity.machine_id);
   return [
     {
-      step: { type: 'record-nodes', nodes: nodes.map(({ identity }) => identity.machine_id) },
+      step: { type: 'record-nodes', nodes: ids },
       reason: `they run on the stack's servers, and their store is not in ${store.location}`,
       run: async ({ spec }) => {
         await noteRollover(store, 'trusting', { keys_lost: true });
@@ -79,7 +80,10 @@ export function rebuildSteps(environment: Environment, nodes: readonly FoundNode
     {
       step: { type: 'set-up-logins', environment: name },
       reason: 'the shares generate a root token, which is revoked at once; any copy of the old store loses its logins',
-      run: (ctx) => regainAccess(ctx, ask),
+      run: async (ctx) => {
+        await assertNoOldAgentsAmong(environment, ids);
+        await regainAccess(ctx, ask);
+      },
     },
     {
       step: { type: 'check-as-deploy', environment: name },
