@@ -69,4 +69,6 @@ export type AnyCheck = { [Kind in keyof Observations]: Check<Kind> }[keyof Obser
 export interface CheckResult {
   readonly name: string;
   readonly findings: readonly Finding[];
+  /** Whether it threw. Then it is unknown whether the problems that it found earlier have ended. */
+  readonly hasFailed?: boolean;
 }

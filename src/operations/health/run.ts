@@ -1,7 +1,7 @@
 import { assertOwnStore, type Environment } from '../../environment/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { AnyCheck, Check, CheckResult, Observations } from './check.js';
-import { type Finding, unknown } from './finding.js';
+import { unknown } from './finding.js';
 import { CHECKS } from './list.js';
 import { type DetailOptions, observeDetails, observeStore } from './observe.js';
 
@@ -19,21 +19,20 @@ export async function runChecks(
   observed: Partial<Observations>,
   checks: readonly AnyCheck[] = CHECKS,
 ): Promise<CheckResult[]> {
-  const running = checks.map(async (check) => {
-    const findings = await findingsOf(check as Check<keyof Observations>, observed);
-    return { name: check.name, findings };
-  });
-  const results = await Promise.all(running);
+  const results = await Promise.all(checks.map((check) => resultOf(check as Check<keyof Observations>, observed)));
   return results.filter(({ findings }) => findings.length > 0);
 }
 
-async function findingsOf(check: Check<keyof Observations>, all: Partial<Observations>): Promise<readonly Finding[]> {
+async function resultOf(check: Check<keyof Observations>, all: Partial<Observations>): Promise<CheckResult> {
+  const { name } = check;
   const observed = all[check.observes];
-  if (observed === undefined) return [];
   try {
-    return await check.run(observed);
+    return { name, findings: observed === undefined ? [] : await check.run(observed) };
   } catch (error) {
-    if (error instanceof QuorateError) return [unknown(error.message, error.fix)];
-    return [unknown(`${check.name} could not be checked: ${reasonOf(error)}`, 'Correct that, and try again.')];
+    const finding =
+      error instanceof QuorateError
+        ? unknown(error.message, error.fix)
+        : unknown(`${name} could not be checked: ${reasonOf(error)}`, 'Correct that, and try again.');
+    return { name, findings: [finding], hasFailed: true };
   }
 }

@@ -14,6 +14,8 @@ export const CHECK_FAILED = 'QRT-CHECK-FAILED';
 export interface Health {
   readonly report: ClusterSummary;
   readonly problems: readonly ReportedProblem[];
+  /** Whether a check has failed, so that no problem is known to have ended. @default false */
+  readonly isPartial?: boolean;
 }
 
 /** One quick observation of the cluster, and of who works on it. */
@@ -73,27 +75,27 @@ export function nodesTopic(state: ClusterState, at: number, graceMs: number): To
 
 /** All other errors. Symptoms stay quiet. */
 export function statusTopic(
-  { report, problems }: Health,
+  health: Health,
   { isChanging, open }: { readonly isChanging: boolean; readonly open: readonly OpenProblem[] },
   at: number,
   graceMs: number,
 ): Topic {
   const isQuiet = (one: ReportedProblem) => one.explained_by !== undefined || (isChanging && one.isNormalInOperations);
-  const errors = problems.filter((one) => isError(one) && !isAbsent(one.subject, report));
+  const errors = health.problems.filter((one) => isError(one) && !isAbsent(one.subject, health.report));
   const found = errors.map((one) => timed(one, isQuiet(one) ? null : graceMs));
-  return topicOf('status', at, [...found, ...unobserved('status', open, report)]);
+  return topicOf('status', at, [...found, ...unobserved('status', open, health)]);
 }
 
 /** What a person has to do although the cluster is healthy. @param reboots whether the service reboots servers */
 export function adviceTopic(
-  { report, problems }: Health,
+  health: Health,
   { reboots, open }: { readonly reboots: boolean; readonly open: readonly OpenProblem[] },
   at: number,
   graceMs: number,
 ): Topic {
-  const warnings = problems.filter(({ severity }) => severity === 'warning');
+  const warnings = health.problems.filter(({ severity }) => severity === 'warning');
   const found = warnings.map((one) => timed(one, reboots && one.code === REBOOT_PENDING ? 3 * DAY_MS : graceMs));
-  return topicOf('advice', at, [...found, ...unobserved('advice', open, report)]);
+  return topicOf('advice', at, [...found, ...unobserved('advice', open, health)]);
 }
 
 /** A topic that could not be observed. */
@@ -120,10 +122,10 @@ function timed({ code, severity, subject, message, fix }: ReportedProblem, grace
   return { code, severity, subjects: [subject], message, fix, graceMs };
 }
 
-/** The problem of a node that cannot be asked now has not ended. */
-function unobserved(topic: string, open: readonly OpenProblem[], report: ClusterSummary): TimedProblem[] {
+/** A problem has not ended only because its node cannot be asked, or its check fails. */
+function unobserved(topic: string, open: readonly OpenProblem[], { report, isPartial }: Health): TimedProblem[] {
   const announced = open.filter((one) => one.check === topic && one.announced);
-  const hidden = announced.filter(({ subjects }) => subjects.some((subject) => isHidden(subject, report)));
+  const hidden = announced.filter(({ subjects }) => isPartial || subjects.some((one) => isHidden(one, report)));
   return hidden.map((one) => ({ ...one, graceMs: null }));
 }
 

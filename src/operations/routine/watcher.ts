@@ -95,7 +95,9 @@ export class Watcher {
   async #observeFully(): Promise<Health> {
     const checked = await checkEnvironment(this.environment);
     if (!checked) throw notDeployed(this.environment);
-    return { report: checked.details.report, problems: problemsOf(checked.results) };
+    const { details, results } = checked;
+    const isPartial = results.some(({ hasFailed }) => hasFailed);
+    return { report: details.report, problems: problemsOf(results), isPartial };
   }
 
   async #observe(mayRepair: boolean): Promise<ClusterState> {

@@ -80,6 +80,7 @@ test('a check that throws is unknown, and one whose observation was not made doe
     { name: 'not made', observes: 'store', run },
   ];
   const results = await runChecks({ cluster: {} } as Observations, checks);
+  expect(results).toMatchObject([{ name: 'made', hasFailed: true }]);
   expect(problemsOf(results)).toMatchObject([{ check: 'made', code: 'QRT-UNCHECKED' }]);
 });
 

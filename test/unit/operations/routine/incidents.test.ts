@@ -104,6 +104,11 @@ test.each([
   ['an operation does not hide an outage', times(2, changing(KEYLESS, ...VOTERS)), ['1 problem SEAL-KEY-NEEDED']],
   ['an operation does not hide other problems', times(2, changing(FULL)), ['1 problem NODE-DISK']],
   [
+    'a problem does not end because a check fails',
+    [FULL, FULL, { ...HEALTHY, isPartial: true }, HEALTHY],
+    ['1 problem NODE-DISK', '3 resolved NODE-DISK'],
+  ],
+  [
     'the problem of a node does not end because that node falls silent',
     [FULL, FULL, DEAD, FULL, HEALTHY],
     ['1 problem NODE-DISK', '4 resolved NODE-DISK'],
