@@ -51,7 +51,7 @@ async function examineDeployed(environment: Environment): Promise<Omit<DoctorRep
     const summary: DoctorLine =
       length === 0
         ? { check: 'health', result: 'ok', message: `${environment.name} is healthy`, fix: null }
-        : { check: 'health', result: 'warn', message: `the cluster has ${counted(length, 'problem')}:`, fix: null };
+        : { check: 'health', result: 'warn', message: `the cluster has ${counted(length, 'problem')}`, fix: null };
     return { healthy: length === 0, ...viewOf(checked.results, checked.store, summary) };
   } catch (error) {
     const known = error instanceof QuorateError ? error : undefined;

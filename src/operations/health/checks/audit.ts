@@ -99,3 +99,5 @@ function droppedLines(ip: string, { file, lines, at, record }: Observations['dro
     fix: `The node's own audit log may still have them. When you have dealt with the loss, run this as root on that server: rm '${record}'`,
   };
 }
+
+export const CHECKS = [audit, auditDevices];

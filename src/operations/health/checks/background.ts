@@ -69,3 +69,5 @@ function problemOf(
       };
   }
 }
+
+export const CHECKS = [background];

@@ -38,3 +38,5 @@ export const oldAgents: Check<'details'> = {
     return [{ code, severity: 'error', subject: CLUSTER, message, fix, explains: 'all' }];
   },
 };
+
+export const CHECKS = [currentStore, killedDeploy, oldAgents];

@@ -2,7 +2,7 @@ import { rejectionByClients } from '../../../custody/index.js';
 import { type ChainSummary, certificatesIn, ipOf, lifetimeLeft, subjectOf } from '../../../schema/index.js';
 import type { ObservedNode } from '../agents.js';
 import type { Check, ClusterObservation } from '../check.js';
-import { CLUSTER, node, okUnless, type Problem, server, unknown } from '../finding.js';
+import { CLUSTER, node, okUnless, type Problem, server } from '../finding.js';
 
 const EXPIRES = { code: 'QRT-CERTIFICATE-EXPIRES', severity: 'error' } as const;
 /** A certificate lasts ninety days. It is reported this long before its end, enough to notice after a long holiday. */
@@ -30,9 +30,7 @@ export const authorities: Check<'details'> = {
   name: 'authorities',
   observes: 'details',
   async run({ environment: { name, signer }, now }) {
-    const all = await signer.authorities().catch(() => null);
-    if (!all)
-      return [unknown('the CAs cannot be read, so their expiry is not known', `\`quorate doctor ${name}\` shows why.`)];
+    const all = await signer.authorities();
     const inUse = certificatesIn([all.server[0], all.client[0], ...new Set(all.anchors)].join('\n'));
     const expiring = inUse.filter(({ validTo }) => Date.parse(validTo) - now <= NOTICE_MS);
     return okUnless(
@@ -125,3 +123,5 @@ function expiryOf({ not_after, limited_by }: Pick<ChainSummary, 'not_after' | 'l
 function rollover(environment: string): string {
   return `Run \`quorate certs rollover ${environment}\` twice. If the CA is an external one, have it renewed first.`;
 }
+
+export const CHECKS = [certificates, authorities];

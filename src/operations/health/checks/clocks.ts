@@ -24,3 +24,5 @@ function skew(id: string, skewMs: number | null): Problem[] {
     },
   ];
 }
+
+export const CHECKS = [clocks];

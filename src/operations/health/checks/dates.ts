@@ -30,3 +30,5 @@ export const dates: Check<'details'> = {
     return okUnless(found);
   },
 };
+
+export const CHECKS = [dates];

@@ -27,3 +27,5 @@ function fullDisk({ machine, status }: ObservedNode): Problem[] {
 function inMib(bytes: number): string {
   return sizeIn(bytes, 'MiB', Math.floor);
 }
+
+export const CHECKS = [disks];

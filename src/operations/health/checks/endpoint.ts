@@ -86,3 +86,5 @@ export function unnamedServers(spec: ClusterSpec): readonly string[] {
   const servers = membersOf(spec).filter(({ slot, address }) => hasPortBlock(address) && !isSecondary(slot));
   return endpointUrl(spec) !== null || servers.length < 2 ? [] : servers.map(({ address }) => ipOf(address));
 }
+
+export const CHECKS = [endpoint];

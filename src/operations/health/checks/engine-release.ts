@@ -15,3 +15,5 @@ export const engineRelease: Check<'details'> = {
     return [{ code: 'QRT-ENGINE-UNSAFE', severity: 'warning', subject: CLUSTER, message: gap.reason, fix }];
   },
 };
+
+export const CHECKS = [engineRelease];

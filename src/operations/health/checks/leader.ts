@@ -53,3 +53,5 @@ function noLeader({ observation, report }: ClusterObservation): Problem {
     fix: `Run ${deploy}: it starts the stopped nodes with their data.${orRecover}`,
   };
 }
+
+export const CHECKS = [leader];

@@ -19,3 +19,5 @@ export const nodeUrls: Check<'details'> = {
     return okUnless(found.map((text) => ({ ...text, severity: 'notice', subject: CLUSTER })));
   },
 };
+
+export const CHECKS = [namespaces, nodeUrls];

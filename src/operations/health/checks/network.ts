@@ -181,3 +181,5 @@ function firewallProblem({ machine }: ObservedNode, access: NodeAccess): Problem
     fix: `Change that rule, or admit them before it. A firewall sees clients on the node's own ports.${ifIntended}${admit}`,
   };
 }
+
+export const CHECKS = [peers, clients()];

@@ -113,3 +113,5 @@ function ghosts({ observation, report }: ClusterObservation): Problem[] {
       fix: `Run \`${deployCommand(report.environment)}\`: it joins a replacement and removes the dead peer.`,
     }));
 }
+
+export const CHECKS = [nodes];

@@ -82,3 +82,5 @@ function recovering({ spec, observation, report }: ClusterObservation, survivor:
 export function needsPeople({ seal, custody }: ClusterSpec): boolean {
   return seal.type === 'shamir' && custody.type !== 'lab';
 }
+
+export const CHECKS = [operations];

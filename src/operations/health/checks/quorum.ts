@@ -165,3 +165,5 @@ function sealed({ spec, observation: { observed }, report: { nodes } }: ClusterO
   const { code, message, fix } = sharesNeeded(desiredOf(spec), observed, ids);
   return { code, severity: 'error', subject: node(...ids), explains: NODE_SYMPTOMS, message, fix };
 }
+
+export const CHECKS = [quorum];

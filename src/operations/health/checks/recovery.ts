@@ -45,3 +45,5 @@ export const keys: Check<'store'> = {
     return reminders.map(({ holders = [], ...text }) => ({ ...text, severity: 'notice', subject: holder(...holders) }));
   },
 };
+
+export const CHECKS = [keys, recovery];

@@ -7,3 +7,5 @@ export const replication: Check<'cluster'> = {
   observes: 'cluster',
   run: (observed) => [...faultsFor(observed, 'replication'), ...agentFindings(observed, 'replication')],
 };
+
+export const CHECKS = [replication];

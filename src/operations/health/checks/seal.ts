@@ -53,3 +53,5 @@ async function troubleOf(environment: Environment, id: string): Promise<string |
   if (health_code === null) return process === 'running' ? 'does not answer' : 'is down';
   return health_code === 200 ? null : 'is sealed';
 }
+
+export const CHECKS = [sealServer, sealWrapping];

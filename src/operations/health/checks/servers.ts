@@ -75,3 +75,5 @@ function firewallRisks({ host, risks }: ServerFindings): Problem[] {
     fix,
   }));
 }
+
+export const CHECKS = [servers];

@@ -69,3 +69,5 @@ export const login: Check<'cluster'> = {
     return [{ ...problem, explains: ['QRT-MEMBERSHIP-UNREADABLE'] }];
   },
 };
+
+export const CHECKS = [settings, login];

@@ -85,3 +85,5 @@ function unreplicated({ observation: { nodes }, spec: { environment } }: Cluster
     };
   });
 }
+
+export const CHECKS = [snapshots];

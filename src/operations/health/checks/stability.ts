@@ -87,3 +87,5 @@ function summaryOf(events: readonly EngineExit[]): string {
   const ages = agesOf(events);
   return `${times(events.length)} in ${minutes(Math.max(...ages))}, last ${minutes(Math.min(...ages))} ago: ${counted.join(', ')}`;
 }
+
+export const CHECKS = [restarts, elections];

@@ -79,3 +79,5 @@ function adviceFor(environment: string, { system, address }: Node, now: number):
   }
   return advice;
 }
+
+export const CHECKS = [systems];

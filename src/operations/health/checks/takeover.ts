@@ -42,3 +42,5 @@ async function returnedProcesses({ environment, observation }: DetailedObservati
   });
   return (await Promise.all(found)).flat();
 }
+
+export const CHECKS = [takeover];

@@ -41,3 +41,5 @@ export const tolerance: Check<'cluster'> = {
     ];
   },
 };
+
+export const CHECKS = [tolerance];

@@ -26,3 +26,5 @@ export const account: Check<'project'> = {
     return [ok(`${request.region} has quota for ${request.slots.length} more ${request.instance_type}`)];
   },
 };
+
+export const CHECKS = [account];

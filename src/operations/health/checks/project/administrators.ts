@@ -93,3 +93,5 @@ async function policyHolders(client: EngineClient): Promise<readonly string[]> {
   }
   return holders.sort();
 }
+
+export const CHECKS = [administrators];

@@ -91,3 +91,5 @@ function dependentFindings({ allowedStops = [] }: InPlaceRecord, all: readonly D
   if (stopped.length === 0) return [{ ...ok('nothing that depended on it has stopped unconfirmed'), label }];
   return stopped.map(({ name, outcome, fix = '' }) => ({ ...warning(visible(`${name} ${outcome}`), fix), label }));
 }
+
+export const CHECKS = [clients];

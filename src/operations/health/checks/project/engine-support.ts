@@ -47,3 +47,5 @@ export async function judgeRelease(
   if (gap === null) return warning(message, `Run \`quorate engine news ${name}\`.`);
   return { ...warning(message, `Plan the upgrade to ${gap.take}.`), code: 'QRT-ENGINE-UNSAFE' };
 }
+
+export const CHECKS = [engineSupport];

@@ -177,3 +177,5 @@ async function checkFirewalls(
   });
   return await Promise.all(found);
 }
+
+export const CHECKS = [hosts];

@@ -140,3 +140,5 @@ async function fromNode({ type, url, ca }: LoginServer, agent: Agent): Promise<F
 const unreachable = (reason: string) => failure(reason, /certificate/i.test(reason) ? CA_FIX : NETWORK_FIX);
 const untested = (error: unknown) =>
   warning(`not tested: ${reasonOf(error)}`, 'Check the nodes with `quorate status`.');
+
+export const CHECKS = [issuers];

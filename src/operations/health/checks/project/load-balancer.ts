@@ -36,3 +36,5 @@ export const loadBalancer: Check<'project'> = {
     return [failure(message, takenAddressFix(port))];
   },
 };
+
+export const CHECKS = [loadBalancer];

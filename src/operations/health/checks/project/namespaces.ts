@@ -74,3 +74,5 @@ async function whyBaked(environment: Environment, digest: string, hosts: readonl
   const empty = hosts.find((address) => staying.every(({ host }) => host !== address));
   return empty === undefined ? null : `${empty} needs a new machine`;
 }
+
+export const CHECKS = [machines, sandbox];

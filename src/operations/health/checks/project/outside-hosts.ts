@@ -27,3 +27,5 @@ async function judgeDisks(shell: HostShell): Promise<Finding> {
   const fullest = `its fullest disk (${mount}) is ${used} % full`;
   return Number(used) < NEARLY_FULL ? ok(`ssh and sudo work; ${fullest}`) : warning(fullest, 'Free or add disk space.');
 }
+
+export const CHECKS = [outsideHosts];

@@ -45,3 +45,5 @@ async function judgeService({ project, environment: name, configuration }: Proje
   if (!last.heartbeat) findings.push(missing('heartbeat', 'nobody is told if the service stops'));
   return findings;
 }
+
+export const CHECKS = [service];

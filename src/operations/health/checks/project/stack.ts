@@ -32,3 +32,5 @@ export const store: Check<'project'> = {
     }
   },
 };
+
+export const CHECKS = [store, stack];

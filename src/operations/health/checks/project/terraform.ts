@@ -57,3 +57,5 @@ export const terraformConfiguration: Check<'project'> = {
     return [failure(message, MIRROR_FIX)];
   },
 };
+
+export const CHECKS = [terraform, terraformConfiguration];

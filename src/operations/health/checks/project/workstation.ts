@@ -92,3 +92,5 @@ export const engines: Check<'project'> = {
     ];
   },
 };
+
+export const CHECKS = [platform, nodeJs, disk, socketDirectory, go, engines];
