@@ -83,15 +83,17 @@ export function renderSteps(steps: readonly ForeseenStep[]): string {
     .join('\n');
 }
 
+export interface Deployed {
+  readonly environment: Environment;
+  readonly spec: ClusterSpec;
+}
+
 /**
  * Opens an environment and reads the cluster that was deployed to it last.
  *
  * @throws QuorateError `QRT-ENVIRONMENT` or `QRT-NOT-DEPLOYED`.
  */
-export async function deployed(
-  cwd: string,
-  name: string,
-): Promise<{ readonly environment: Environment; readonly spec: ClusterSpec }> {
+export async function deployed(cwd: string, name: string): Promise<Deployed> {
   const environment = environmentOf(cwd, name);
   await assertOwnStore(environment);
   const spec = await readSpec(environment.store);

@@ -3,9 +3,9 @@ import type { ClusterSpec } from '../cluster/index.js';
 import { type Environment, namedEntryOf, publishAuthorities } from '../environment/index.js';
 import { type CommandIO, processIO, quotedWord } from '../lib/index.js';
 import { type EngineName, PORTS } from '../schema/index.js';
-import { deployed } from './day-two.js';
+import { type Deployed, deployed } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
-import { type Cluster, exportedTokens, NO_TOKEN, recordedOrigin, tokenInFile } from './login/token-origin.js';
+import { exportedTokens, NO_TOKEN, recordedOrigin, tokenInFile } from './login/token-origin.js';
 
 interface EnvOptions {
   readonly shell: ShellLanguage;
@@ -36,7 +36,7 @@ export function envCommand(io: CommandIO = processIO): Command {
 }
 
 /** The changes of variables with which clients send no token of another cluster to this one. */
-async function withholding(io: CommandIO, cluster: Cluster) {
+async function withholding(io: CommandIO, cluster: Deployed) {
   const exported = await exportedTokens(io, cluster);
   const foreign = exported.filter(({ origin }) => origin === 'foreign').map(({ variable }) => variable);
   const usesFile = foreign.length === exported.length;

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ClusterSpec } from '../../cluster/index.js';
 import { HolderKeys } from '../../custody/index.js';
-import { type Environment, findProjectDir } from '../../environment/index.js';
+import { findProjectDir } from '../../environment/index.js';
 import { type CommandIO, interruptible, textOf } from '../../lib/index.js';
 import { needsKeyService } from '../../operations/backup/records.js';
 import { withDeployLock } from '../../operations/heal/busy.js';
@@ -19,7 +19,7 @@ import { type OffboardingContext, rotateAfter } from '../../operations/offboard/
 import { onMachines } from '../../operations/set-up/offboarding.js';
 import { administratorNames, administratorsFile, onCode } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
-import { type DayTwoOptions, dayTwoOptions, deployed, renderSteps } from '../day-two.js';
+import { type DayTwoOptions, type Deployed, dayTwoOptions, deployed, renderSteps } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { ownerOf, ownToken } from '../login/own-token.js';
 import { withSession } from '../login/session.js';
@@ -33,11 +33,6 @@ interface Options extends DayTwoOptions {
   readonly key?: string;
   /** False with `--no-login`. */
   readonly login?: readonly string[] | false;
-}
-
-interface Deployed {
-  readonly environment: Environment;
-  readonly spec: ClusterSpec;
 }
 
 const REASONS: Readonly<Record<(typeof STEPS)[number], string>> = {

@@ -1,4 +1,4 @@
-import { type ClusterSpec, readSpec } from '../../cluster/index.js';
+import { readSpec } from '../../cluster/index.js';
 import { type EngineClient, EngineError, EngineUnreachable } from '../../engine/index.js';
 import { type Environment, entryOf, environmentOf, withCluster } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
@@ -8,7 +8,7 @@ import { readStatus } from '../../operations/status/status.js';
 import { QuorateError, reasonOf, type StatusReport } from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { planStack } from '../../terraform/stack-plan.js';
-import { deployed } from '../day-two.js';
+import { type Deployed, deployed } from '../day-two.js';
 
 /** Mount for the secrets that the exercises write; disabled when they are over. */
 const MOUNT = 'quorate-exercise';
@@ -41,16 +41,11 @@ export class Practice {
     }
   }
 
-  /** Undefined before the first deploy. */
-  status(): Promise<StatusReport | undefined> {
-    return readStatus(this.environment);
-  }
-
   /** Waits until the status report meets a condition, and returns that report. */
   async once(what: string, holds: (report: StatusReport) => boolean): Promise<StatusReport> {
     let last = 'nothing is deployed';
     const observe = async () => {
-      const report = await this.status();
+      const report = await readStatus(this.environment);
       if (report) last = report.problems.map(({ message }) => message).join('; ') || `${report.leader} leads`;
       return report && holds(report) ? report : undefined;
     };
@@ -126,7 +121,7 @@ export class Practice {
     );
   }
 
-  private async deployed(): Promise<{ readonly environment: Environment; readonly spec: ClusterSpec }> {
+  private async deployed(): Promise<Deployed> {
     await this.assertLab();
     return await deployed(this.cwd, this.name);
   }

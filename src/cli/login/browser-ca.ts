@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { identityOf, membersOf } from '../../cluster/index.js';
 import { bundle, constrainedAnchor, namesOfAll } from '../../custody/index.js';
 import { writeFileAtomically } from '../../lib/index.js';
-import type { Cluster } from './token-origin.js';
+import type { Deployed } from '../day-two.js';
 
 /** Writes the cluster's CA for browsers, limited to the names of the current nodes, and returns the file. */
-export async function publishBrowserCa({ environment, spec }: Cluster): Promise<string> {
+export async function publishBrowserCa({ environment, spec }: Deployed): Promise<string> {
   const names = namesOfAll(membersOf(spec).map((member) => identityOf(spec, member)));
   const { server } = await environment.signer.authorities();
   const anchors = await Promise.all(server.map((authority) => constrainedAnchor(authority, names)));

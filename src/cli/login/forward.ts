@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import type { ClusterSpec } from '../../cluster/index.js';
-import { connectToCluster, type Entry, type Environment } from '../../environment/index.js';
+import { connectToCluster, type Entry } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
+import type { Deployed } from '../day-two.js';
 
 /** Every node's certificate is valid for this address. */
 export const LOOPBACK = '127.0.0.1';
@@ -17,7 +17,7 @@ export const LOOPBACK = '127.0.0.1';
  */
 export async function forwardPort(
   { note }: Pick<CommandIO, 'note'>,
-  { environment, spec, entry }: { environment: Environment; spec: ClusterSpec; entry: Entry },
+  { environment, spec, entry }: Deployed & { entry: Entry },
   port: number,
 ) {
   const clients = new Set<Socket>();

@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { type ClusterSpec, endpointUrl } from '../../cluster/index.js';
+import { endpointUrl } from '../../cluster/index.js';
 import { EngineClient } from '../../engine/index.js';
-import { type Environment, entryOf, publishAuthorities } from '../../environment/index.js';
+import { entryOf, publishAuthorities } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { EXEC_ENVIRONMENT, STACK_UNLOCK } from '../../schema/index.js';
+import type { Deployed } from '../day-two.js';
 import { clientEntry, clientVariables } from '../env.js';
 import { forwardPort } from './forward.js';
 import { NO_TOKEN, TOKEN_VARIABLES } from './token-origin.js';
@@ -14,11 +15,9 @@ const DIRECT_MS = 1_500;
 /** Clients prefer an agent's address to the cluster's, and would send it the token. */
 const OF_OTHER_CLUSTERS = ['VAULT_AGENT_ADDR', 'BAO_AGENT_ADDR', STACK_UNLOCK];
 
-interface Target {
+interface Target extends Deployed {
   /** The environment as the user called it. */
   readonly name: string;
-  readonly environment: Environment;
-  readonly spec: ClusterSpec;
 }
 
 /** A way to the cluster's API, for this process and the programs that it starts. */

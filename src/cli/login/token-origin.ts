@@ -8,6 +8,7 @@ import { personalKeyDirectory } from '../../custody/index.js';
 import { type Environment, environmentsIn } from '../../environment/index.js';
 import { type CommandIO, hexSha256, textOf, writeFileAtomically } from '../../lib/index.js';
 import { ipOf, onCode, PORTS, reasonOf } from '../../schema/index.js';
+import type { Deployed } from '../day-two.js';
 
 /** Longer than the engines' default for the longest lease, 32 days. */
 const RECORD_MS = 90 * 24 * 3_600_000;
@@ -18,11 +19,6 @@ export const TOKEN_VARIABLES = ['VAULT_TOKEN', 'BAO_TOKEN'] as const;
 export const NO_TOKEN = 'not-logged-in';
 
 type Variables = CommandIO['env'];
-
-export interface Cluster {
-  readonly environment: Environment;
-  readonly spec: ClusterSpec;
-}
 
 /** `unknown`: nothing shows whose token it is. */
 type Origin = 'own' | 'foreign' | 'unknown';
@@ -65,7 +61,7 @@ export async function tokenInFile(env: Variables): Promise<string> {
 }
 
 /** The tokens in the caller's variables. One without a record belongs to the address that was exported with it. */
-export async function exportedTokens(io: CommandIO, cluster: Cluster) {
+export async function exportedTokens(io: CommandIO, cluster: Deployed) {
   const exported = TOKEN_VARIABLES.flatMap((variable) => {
     const token = io.env[variable];
     return token && token !== NO_TOKEN ? { variable, token } : [];
@@ -79,7 +75,7 @@ export async function exportedTokens(io: CommandIO, cluster: Cluster) {
 }
 
 /** The exported token of this cluster. A note names each variable that is left out. */
-export async function exportedToken(io: CommandIO, cluster: Cluster) {
+export async function exportedToken(io: CommandIO, cluster: Deployed) {
   const exported = await exportedTokens(io, cluster);
   const own = exported.find(({ origin }) => origin === 'own');
   if (own) return own;
@@ -94,7 +90,7 @@ export async function exportedToken(io: CommandIO, cluster: Cluster) {
   return undefined;
 }
 
-async function originByAddress({ env, cwd }: CommandIO, { environment, spec }: Cluster): Promise<Origin> {
+async function originByAddress({ env, cwd }: CommandIO, { environment, spec }: Deployed): Promise<Origin> {
   const addresses = [env['VAULT_ADDR'], env['BAO_ADDR']].flatMap((address) => address || []);
   if (addresses.length === 0) return (await isOnlyEnvironment(environment)) ? 'own' : 'unknown';
   // `quorate connect` prints a local address, with the cluster's CA file.

@@ -1,8 +1,7 @@
-import type { ClusterSpec } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { bringKeyBack, type KeyOutcome } from '../../operations/keys/peer-seal.js';
 import { deployCommand, paintFor } from '../../schema/index.js';
+import type { Deployed } from '../day-two.js';
 import { EXIT } from '../exit.js';
 import { hintAtOwnShare } from '../keys/recipes.js';
 import { readShares, type ShareInput, sharesIn } from './read-share.js';
@@ -17,14 +16,14 @@ export interface UnsealOptions {
 export async function unsealPeers(
   io: CommandIO,
   input: ShareInput,
-  { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
+  { environment, spec }: Deployed,
   { node, shares }: UnsealOptions,
 ): Promise<number> {
   const ask = async (threshold: number) => {
     if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'seal');
     return (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
   };
-  const source = { fromShares: shares, ask, progress: (line: string) => io.note(line) };
+  const source = { fromShares: shares, ask, progress: io.note };
   const outcomes = await bringKeyBack(environment, spec, source, node);
   const paint = paintFor(io.interactive, io.env);
   const words: Record<KeyOutcome['state'], string> = {

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import type { ClusterSpec } from '../../cluster/index.js';
-import { type Environment, findProjectDir } from '../../environment/index.js';
+import { findProjectDir } from '../../environment/index.js';
 import { type CommandIO, ignoreInGit, writeFileAtomically } from '../../lib/index.js';
 import { recordExport, recordKits } from '../../operations/backup/records.js';
 import { peerSealShares } from '../../operations/keys/peer-seal.js';
@@ -10,14 +9,10 @@ import { type KeptShares, readShares } from '../../operations/keys/report.js';
 import { createKits } from '../../operations/kits/create.js';
 import { onCode, QuorateError, reasonOf, visible } from '../../schema/index.js';
 import { recorded } from '../backup-record.js';
+import type { Deployed } from '../day-two.js';
 
 /** Writes the holders' shares and recovery kits, and records that. @param pending only the shares of a rekey that is not verified yet */
-export async function exportShares(
-  io: CommandIO,
-  { environment, spec }: { readonly environment: Environment; readonly spec: ClusterSpec },
-  dir: string,
-  pending = false,
-) {
+export async function exportShares(io: CommandIO, { environment, spec }: Deployed, dir: string, pending = false) {
   const kept = await readShares(environment, spec, pending);
   const peers = pending ? null : await peerSealShares(environment, spec);
   const files = [
@@ -25,12 +20,12 @@ export async function exportShares(
     ...(peers ? await writeShares(dir, 'seal-share', peers.shares) : []),
   ];
   await recorded(io, recordExport(environment, peers ? [kept, peers.shares] : [kept]));
-  const kits = pending ? [] : await writeKits(io, environment, spec, dir);
+  const kits = pending ? [] : await writeKits(io, { environment, spec }, dir);
   return { files, kits };
 }
 
 /** @throws QuorateError `QRT-KIT` */
-async function writeKits(io: CommandIO, environment: Environment, spec: ClusterSpec, dir: string) {
+async function writeKits(io: CommandIO, { environment, spec }: Deployed, dir: string) {
   const made = await createKits(environment, spec).catch((error: unknown) => {
     const message = `the shares are written to ${dir}, but no recovery kits: ${reasonOf(error)}`;
     throw new QuorateError('QRT-KIT', message, 'Correct that, and run the command again.', { cause: error });
@@ -49,7 +44,7 @@ async function writeKits(io: CommandIO, environment: Environment, spec: ClusterS
 }
 
 /** Exports into a new directory below `shares` in the project. Returns one line about each file to hand out. */
-export async function exportForHandOut(io: CommandIO, deployed: Parameters<typeof exportShares>[1]) {
+export async function exportForHandOut(io: CommandIO, deployed: Deployed) {
   const time = new Date().toISOString().slice(0, 19).replaceAll(':', '');
   const dir = join(findProjectDir(io.cwd), 'shares', `${deployed.environment.name}-${time}`);
   const { files, kits } = await exportShares(io, deployed, dir);
