@@ -18,25 +18,21 @@ import {
   verifyEngines,
 } from '../engine/index.js';
 import { findProjectDir } from '../environment/index.js';
-import { type CommandIO, interruptible, processIO } from '../lib/index.js';
+import { type CommandIO, interruptible } from '../lib/index.js';
 import { lockRelease } from './engine/lock.js';
 import { newsCommand } from './engine/news.js';
 import {
   architectureOption,
   type EngineCommandContext,
+  type EngineDirectories,
   exportCommand,
   type ForMachines,
   importCommand,
 } from './engine/transfer.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 
-/**
- * `quorate engine list | news | add | fetch | verify | export | import`.
- *
- * @example
- * program.addCommand(engineCommand());
- */
-export function engineCommand(context: EngineCommandContext = {}): Command {
+/** `quorate engine list | news | add | fetch | verify | export | import`. */
+export function engineCommand(context: EngineCommandContext): Command {
   return new Command('engine')
     .addCommand(listCommand(context))
     .addCommand(newsCommand(context))
@@ -47,7 +43,7 @@ export function engineCommand(context: EngineCommandContext = {}): Command {
     .addCommand(importCommand(context));
 }
 
-function listCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
+function listCommand({ print, note, ...options }: EngineCommandContext): Command {
   const command = new Command('list')
     .description('list the releases that the package or the project has locked, and whether each is in the cache')
     .option('--json', 'print a JSON array', false)
@@ -58,7 +54,7 @@ function listCommand({ print = processIO.print, note = processIO.note, ...option
   return withExitCodes(command, { 0: 'done', 1: 'failed' });
 }
 
-function addCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
+function addCommand({ print, note, ...options }: EngineCommandContext): Command {
   const command = new Command('add')
     .description(
       `download signed releases of engines or of OpenBao's plugins, and record their checksums in ${PROJECT_LOCK}`,
@@ -91,7 +87,7 @@ async function add(name: string, options: Omit<AcquireOptions, 'policy'>, note: 
   return { ...added, lock: 'engines/lock.json' };
 }
 
-function fetchCommand({ note = processIO.note, ...options }: EngineCommandContext): Command {
+function fetchCommand({ note, ...options }: EngineCommandContext): Command {
   const command = new Command('fetch')
     .description('download or build locked releases into the cache, so that a deploy does not wait for them')
     .argument('[releases...]', 'for example vault@1.21.4; default: all in the lock file')
@@ -109,7 +105,7 @@ function fetchCommand({ note = processIO.note, ...options }: EngineCommandContex
 }
 
 /** Releases of the lock that run on this platform. */
-async function lockedFor(wanted: string, options: EngineCommandContext): Promise<readonly ListedEngine[]> {
+async function lockedFor(wanted: string, options: EngineDirectories): Promise<readonly ListedEngine[]> {
   return (await listEngines(options)).filter(({ platform }) => platform === wanted);
 }
 
@@ -117,7 +113,7 @@ function releaseNameOf({ name, version }: ListedEngine): string {
   return `${name}@${version}`;
 }
 
-function verifyCommand({ print = processIO.print, note = processIO.note, ...options }: EngineCommandContext): Command {
+function verifyCommand({ print, note, ...options }: EngineCommandContext): Command {
   const command = new Command('verify')
     .description('verify the checksum of every cached engine; damaged ones are removed, and fetched again when needed')
     .option('--json', 'print a JSON array', false)

@@ -64,7 +64,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Listed>>>> = {
     ],
     completion: [
       'print the completion script for bash, zsh or fish',
-      async (io) => (await import('./completion.js')).completionCommand(io, commandsFor),
+      async (io) => (await import('./completion.js')).completionCommand(io, (name) => programFor([name])),
     ],
   },
   'Every day:': {
@@ -221,7 +221,7 @@ export async function programFor([first, second]: readonly string[], io: Command
   if (named) return programOf([await loaded(named, io)]);
   if (['help', '--help'].includes(first ?? '') && second === '--all') return listing();
   // Commander also finds a command after options, as in `quorate -- status`.
-  if (second !== undefined) return programOf(await Promise.all(COMMANDS.map((one) => loaded(one, io))));
+  if (second !== undefined) return await wholeProgram(io);
   const text = [
     'Usage: quorate [--version] <command> [environment] [options]\n',
     `${packageJson.description}\n`,
@@ -233,11 +233,6 @@ export async function programFor([first, second]: readonly string[], io: Command
 
 function listing(): Command {
   return programOf(COMMANDS.map(({ name, summary, group }) => new Command(name).summary(summary).helpGroup(group)));
-}
-
-/** The listing, or the program with the one command of this name. */
-function commandsFor(name: string): Promise<Command> {
-  return programFor([name]);
 }
 
 async function nodeCommand(io: CommandIO): Promise<Command> {

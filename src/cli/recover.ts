@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import type { JobContext } from '../cluster/index.js';
 import { type CommandIO, counted, interruptible, processIO } from '../lib/index.js';
 import { readCluster } from '../operations/job/run.js';
 import { earlierNodesJob } from '../operations/recover/earlier-nodes.js';
@@ -12,6 +13,8 @@ import { confirm } from './confirm.js';
 import { asDayTwo, type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
 import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
+
+type ConfirmedOptions = DayTwoOptions & { readonly yes: boolean };
 
 /** `quorate recover start|token|list|read|delete|finish|quorum ENV`. */
 export function recoverCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
@@ -33,22 +36,18 @@ function startCommand(io: CommandIO): Command {
     .description('stop every node and start this one in recovery mode; the cluster is down until `recover finish`')
     .argument('<node>', 'node whose storage to repair, as `quorate status` shows it')
     .option('--yes', 'do not ask', false);
-  return asDayTwo(
-    io,
-    command,
-    (name: string, node: string, options: { plan: boolean; json: boolean; yes: boolean }) => ({
-      kind: 'recover-start',
-      prepare: async () => {
-        if (!options.yes && !options.plan) await confirm(io, name, `the outage of ${name} for a recovery`);
-        return startRecoveryJob(node);
-      },
-      render: ({ halted }) =>
-        [
-          `${node} is in recovery mode; stopped: ${halted.join(', ') || 'no other node'}`,
-          `continue with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
-        ].join('\n'),
-    }),
-  );
+  return asDayTwo(io, command, (name: string, node: string, options: ConfirmedOptions) => ({
+    kind: 'recover-start',
+    prepare: async () => {
+      if (!options.yes && !options.plan) await confirm(io, name, `the outage of ${name} for a recovery`);
+      return startRecoveryJob(node);
+    },
+    render: ({ halted }) =>
+      [
+        `${node} is in recovery mode; stopped: ${halted.join(', ') || 'no other node'}`,
+        `continue with: quorate recover token ${name}; end with: quorate recover finish ${name}`,
+      ].join('\n'),
+  }));
 }
 
 function finishCommand(io: CommandIO): Command {
@@ -80,9 +79,8 @@ function tokenCommand(io: CommandIO, input: ShareInput): Command {
   }));
 }
 
-interface QuorumOptions extends DayTwoOptions {
+interface QuorumOptions extends ConfirmedOptions {
   readonly lost: readonly string[];
-  readonly yes: boolean;
   readonly acceptLoss: boolean;
   readonly earlierNodes: boolean;
 }
@@ -154,12 +152,10 @@ function listCommand(io: CommandIO): Command {
     .description('list the entries below a path of the storage')
     .argument('[path]', WHERE, '')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(io, name, async (read) => {
-        const names = await read((context) => listStorage(context, path));
-        io.print(json ? JSON.stringify(names, null, 2) : names.join('\n'));
-      }),
-    );
+    .action(async (name: string, path: string, { json }: { json: boolean }) => {
+      const names = await reading(io, name, (context) => listStorage(context, path));
+      io.print(json ? JSON.stringify(names, null, 2) : names.join('\n'));
+    });
   return withExitCodes(command, { 0: 'listed', 1: 'failed' });
 }
 
@@ -169,12 +165,10 @@ function readCommand(io: CommandIO): Command {
     .description('print an entry of the storage, decrypted; it may hold secrets')
     .argument('<path>', WHERE)
     .option('--json', 'print it as JSON', false)
-    .action((name: string, path: string, { json }: { json: boolean }) =>
-      reading(io, name, async (read) => {
-        const value = await read((context) => readStorage(context, path));
-        io.print(json ? JSON.stringify({ path, value }, null, 2) : value);
-      }),
-    );
+    .action(async (name: string, path: string, { json }: { json: boolean }) => {
+      const value = await reading(io, name, (context) => readStorage(context, path));
+      io.print(json ? JSON.stringify({ path, value }, null, 2) : value);
+    });
   return withExitCodes(command, { 0: 'printed', 1: 'no such entry, or failed' });
 }
 
@@ -184,23 +178,17 @@ function deleteCommand(io: CommandIO): Command {
     .description('delete an entry of the storage; only a snapshot can bring it back')
     .argument('<path>', WHERE)
     .option('--yes', 'do not ask', false);
-  return asDayTwo(
-    io,
-    command,
-    (name: string, path: string, options: { plan: boolean; json: boolean; yes: boolean }) => ({
-      kind: 'recover-delete',
-      prepare: async () => {
-        if (!options.yes && !options.plan) await confirm(io, name, `the deletion of ${path}`);
-        return deleteStorageJob(path);
-      },
-      render: ({ deleted }) => `${deleted} is deleted`,
-    }),
-  );
+  return asDayTwo(io, command, (name: string, path: string, options: ConfirmedOptions) => ({
+    kind: 'recover-delete',
+    prepare: async () => {
+      if (!options.yes && !options.plan) await confirm(io, name, `the deletion of ${path}`);
+      return deleteStorageJob(path);
+    },
+    render: ({ deleted }) => `${deleted} is deleted`,
+  }));
 }
 
-type ClusterReader = <T>(read: Parameters<typeof readCluster<T>>[2]) => Promise<T>;
-
-async function reading(io: CommandIO, name: string, work: (read: ClusterReader) => Promise<void>): Promise<void> {
+async function reading<T>(io: CommandIO, name: string, read: (context: JobContext) => Promise<T>): Promise<T> {
   const { environment, spec } = await deployed(io.cwd, name);
-  await interruptible((signal) => work((read) => readCluster(environment, spec, read, signal)));
+  return await interruptible((signal) => readCluster(environment, spec, read, signal));
 }

@@ -50,14 +50,10 @@ export function removeCommand(io: CommandIO = processIO): Command {
     )
     .argument('<node>', 'id of the node, as `quorate node peers` shows it')
     .option('--lost', 'confirm that this node, which cannot be reached, is off and stays off', false);
-  return asDayTwo(
-    io,
-    command,
-    (_name: string, node: string, options: { plan: boolean; json: boolean; lost: boolean }) => ({
-      kind: 'remove',
-      prepare: () => removeJob(node, options.lost),
-      render: ({ removed, voters, quorum, tolerance }) =>
-        `${removed} is no longer a member: ${counted(voters.length, 'voter')}, quorum ${quorum}, tolerance ${tolerance}`,
-    }),
-  );
+  return asDayTwo(io, command, (_name: string, node: string, { lost }: { lost: boolean }) => ({
+    kind: 'remove',
+    prepare: () => removeJob(node, lost),
+    render: ({ removed, voters, quorum, tolerance }) =>
+      `${removed} is no longer a member: ${counted(voters.length, 'voter')}, quorum ${quorum}, tolerance ${tolerance}`,
+  }));
 }

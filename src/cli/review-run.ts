@@ -23,7 +23,7 @@ export interface Source {
   readonly json: unknown;
   readonly environment?: string | undefined;
   readonly refreshed?: boolean | undefined;
-  readonly configurationFile?: string;
+  readonly configurationFile?: string | undefined;
   readonly errors?: readonly PlanError[];
   readonly approvalKey?: string | undefined;
 }

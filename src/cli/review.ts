@@ -111,7 +111,7 @@ async function run(plans: readonly string[], options: Options): Promise<number> 
     const colour = options.format === 'terminal' && process.stdout.isTTY === true && !process.env['NO_COLOR'];
     process.stdout.write(forJobLog(await render(review, options.format, { ...report, colour })));
   }
-  if (options.post !== undefined) await postTo(options.post, review, { ...options, next });
+  if (options.post !== undefined) await postTo(review, options, next);
   return review.exit_code;
 }
 
@@ -155,7 +155,7 @@ async function reviewOf(plans: readonly string[], options: Options): Promise<Rev
   }
   const [only, ...others] = found;
   if (only === undefined || others.length > 0) return reviewAll(found, options);
-  const review = await reviewPlanOf(only, options.environment, options);
+  const review = reviewPlanOf(only, options.environment, options);
   return { review, commands: isApplicable(review) && only.apply !== undefined ? [only.apply] : [] };
 }
 
@@ -171,13 +171,13 @@ function deployLine(stack: string, { out, varFile = [], var: assignments = [] }:
 }
 
 /** One review of several plans, with one verdict. */
-async function reviewAll(plans: readonly NamedPlan[], options: Options): Promise<Reviewed> {
+function reviewAll(plans: readonly NamedPlan[], options: Options): Reviewed {
   const projects: { name: string; review: Review }[] = [];
   const commands: string[] = [];
   for (const [index, name] of projectNames(plans).entries()) {
     const plan = plans[index];
     if (plan === undefined) continue;
-    const review = await reviewPlanOf(plan, name, options);
+    const review = reviewPlanOf(plan, name, options);
     projects.push(...(projectsOf(review) ?? [{ name: review.environment ?? name, review }]));
     const isAlone = plans.filter(({ file }) => file === plan.file).length === 1;
     const command = isApplicable(review) ? commandFor(plan, isAlone) : undefined;
@@ -186,50 +186,37 @@ async function reviewAll(plans: readonly NamedPlan[], options: Options): Promise
   return { review: joinReviews(projects, options.environment), commands };
 }
 
-async function reviewPlanOf(plan: NamedPlan, environment: string | undefined, options: Options): Promise<Review> {
-  const { refreshed } = options;
+function reviewPlanOf(plan: NamedPlan, environment: string | undefined, options: Options): Review {
   const source = {
     json: plan.json,
     environment,
     approvalKey: approvalKeyOfVariable(),
-    ...configurationOf(plan.file, { ...options, environment }),
+    configurationFile: options.config ?? configurationOf(plan.file, environment),
   };
-  return reviewSource(refreshed ? source : { ...source, refreshed: false }, options);
+  return reviewSource(options.refreshed ? source : { ...source, refreshed: false }, options);
 }
 
 function isApplicable({ decision }: Review): boolean {
   return decision === 'changes' || decision === 'approval';
 }
 
-/** The named configuration, else the one beside the plan, else that of the stack with the environment's name. */
-function configurationOf(
-  plan: string,
-  { config, environment }: { readonly config?: string | undefined; readonly environment?: string | undefined },
-): { configurationFile?: string } {
+/** The configuration beside the plan, else that of the stack with the environment's name. */
+function configurationOf(plan: string, environment: string | undefined): string | undefined {
   const beside = plan === '-' ? [] : [join(dirname(plan), SYNTHESISED)];
   const ofStack = environment === undefined ? [] : [join('cdktf.out/stacks', environment, SYNTHESISED)];
-  const found = config ?? [...beside, ...ofStack].find((file) => existsSync(file));
-  return found === undefined ? {} : { configurationFile: found };
+  return [...beside, ...ofStack].find((file) => existsSync(file));
 }
 
 const SYNTHESISED = 'cdk.tf.json';
-
-/** How to post. */
-interface PostOptions {
-  readonly pullRequest?: number;
-  readonly reportUrl?: string;
-  readonly artifact: string;
-  readonly next: RenderOptions['next'];
-}
 
 /**
  * Posts a review to the pull request of this job, and prints whether that worked.
  *
  * A job without write permission (a pull request from a fork) writes an artifact instead and does not fail.
  */
-async function postTo(host: 'github' | 'gitlab', review: Review, options: PostOptions): Promise<void> {
+async function postTo(review: Review, options: Options, next: RenderOptions['next']): Promise<void> {
+  const { post: host, pullRequest, reportUrl: fullReport, artifact } = options;
   const context = host === 'gitlab' ? gitlabContext(process.env) : githubContext(process.env);
-  const { pullRequest, reportUrl: fullReport, artifact, next } = options;
   const result = await postReview(review, context, { pullRequest, fullReport, next });
   const posted = result.reason === null;
   if (posted)

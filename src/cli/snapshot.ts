@@ -19,7 +19,7 @@ import { escrowJob } from '../operations/snapshots/escrow.js';
 import { pruneSnapshotsJob } from '../operations/snapshots/prune.js';
 import { takeSnapshotJob } from '../operations/snapshots/take.js';
 import { paintFor, reasonOf } from '../schema/index.js';
-import { allCopies, type SnapshotCopies, SnapshotDir, type StoredCopy } from '../snapshots/index.js';
+import { allCopies, SnapshotDir, type StoredCopy } from '../snapshots/index.js';
 import { recorded } from './backup-record.js';
 import { asDayTwo, type DayTwoOptions, deployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
@@ -83,26 +83,16 @@ interface PruneOptions extends DayTwoOptions {
 }
 
 function pruneCommand(io: CommandIO): Command {
+  const keptFor = (unit: string) =>
+    `for how many ${unit} to keep the newest snapshot of each (default: as the stack says)`;
   const command = environmentCommand('prune')
     .description(
       'keep the newest snapshot of each hour, day and week, and delete the rest; snapshots not taken on schedule are kept longest',
     )
     .summary('delete the snapshots that the stack does not keep')
-    .option(
-      '--hourly <count>',
-      'for how many hours to keep the newest snapshot of each (default: as the stack says)',
-      wholeNumber,
-    )
-    .option(
-      '--daily <count>',
-      'for how many days to keep the newest snapshot of each (default: as the stack says)',
-      wholeNumber,
-    )
-    .option(
-      '--weekly <count>',
-      'for how many weeks to keep the newest snapshot of each (default: as the stack says)',
-      wholeNumber,
-    );
+    .option('--hourly <count>', keptFor('hours'), wholeNumber)
+    .option('--daily <count>', keptFor('days'), wholeNumber)
+    .option('--weekly <count>', keptFor('weeks'), wholeNumber);
   return asDayTwo(io, command, (_name: string, { plan, json, ...asked }: PruneOptions) => ({
     kind: 'snapshot-prune',
     prepare: () => pruneSnapshotsJob(asked),
@@ -120,17 +110,16 @@ function copiesCommand(io: CommandIO): Command {
   const command = environmentCommand('copies')
     .description('list the copies in object storage, newest first')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, { json }: { json: boolean }) =>
-      onCopies(io, name, async ({ copies }) => {
-        const newer = new Set<string>();
-        const warn = ({ kind, id }: StoredCopy) => {
-          const reason = newer.has(id) ? NEWER_MANIFEST : 'its manifest is damaged or forged';
-          io.note(`Warning: ${kind}/${id} is not listed, because ${reason}`);
-        };
-        const all = await allCopies(copies, warn, (id) => newer.add(id));
-        io.print(json ? JSON.stringify(all, null, 2) : renderSnapshots(all, paintFor(io.interactive, io.env)));
-      }),
-    );
+    .action(async (name: string, { json }: { json: boolean }) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const newer = new Set<string>();
+      const warn = ({ kind, id }: StoredCopy) => {
+        const reason = newer.has(id) ? NEWER_MANIFEST : 'its manifest is damaged or forged';
+        io.note(`Warning: ${kind}/${id} is not listed, because ${reason}`);
+      };
+      const all = await withCopies(environment, spec, (copies) => allCopies(copies, warn, (id) => newer.add(id)));
+      io.print(json ? JSON.stringify(all, null, 2) : renderSnapshots(all, paintFor(io.interactive, io.env)));
+    });
   return withExitCodes(command, { 0: 'shown', 1: 'the storage cannot be read' });
 }
 
@@ -140,20 +129,12 @@ function fetchCommand(io: CommandIO): Command {
     .description('download a snapshot from object storage and verify it, so that it can be restored')
     .argument('<snapshot>', 'id of the snapshot, or latest')
     .option('--json', 'print it as JSON', false)
-    .action((name: string, id: string, { json }: { json: boolean }) =>
-      onCopies(io, name, async ({ copies, environment }) => {
-        const manifest = await fetchSnapshot(environment, copies, id);
-        io.print(json ? JSON.stringify(manifest, null, 2) : renderSnapshot(manifest));
-      }),
-    );
+    .action(async (name: string, id: string, { json }: { json: boolean }) => {
+      const { environment, spec } = await deployed(io.cwd, name);
+      const manifest = await withCopies(environment, spec, (copies) => fetchSnapshot(environment, copies, id));
+      io.print(json ? JSON.stringify(manifest, null, 2) : renderSnapshot(manifest));
+    });
   return withExitCodes(command, { 0: 'downloaded and intact', 1: 'broken, unknown or failed' });
-}
-
-type Opened = Awaited<ReturnType<typeof deployed>> & { readonly copies: SnapshotCopies };
-
-async function onCopies(io: CommandIO, name: string, use: (opened: Opened) => Promise<void>): Promise<void> {
-  const { environment, spec } = await deployed(io.cwd, name);
-  await withCopies(environment, spec, (copies) => use({ environment, spec, copies }));
 }
 
 const WHICH = 'id of the snapshot, or latest';

@@ -165,7 +165,7 @@ class WatchedView implements Omit<ApplyView, 'waits' | 'close'> {
   }
 
   started(address: string, action: string): void {
-    this.#running.push(`${DOING[action] ?? action} ${address}`);
+    this.#running.push(describeChange(address, action));
     this.#heartbeat.reset();
     this.view.started(address, action);
   }
@@ -191,7 +191,7 @@ class WatchedView implements Omit<ApplyView, 'waits' | 'close'> {
   }
 
   #ended(address: string, action: string): void {
-    const index = this.#running.indexOf(`${DOING[action] ?? action} ${address}`);
+    const index = this.#running.indexOf(describeChange(address, action));
     if (index >= 0) this.#running.splice(index, 1);
     if (this.#running.length === 0) this.#latest = '';
   }
@@ -255,32 +255,29 @@ function plainOutputs(outputs: unknown, mask: PlanMask): Record<string, unknown>
   );
 }
 
-export const DOING: Readonly<Record<string, string>> = {
-  create: 'create',
-  update: 'update',
-  delete: 'destroy',
-  replace: 'replace',
-  read: 'read',
-};
+/** A change as a verb and its object, such as `destroy quorate_machine.a`. */
+export function describeChange(address: string, action: string): string {
+  return `${action === 'delete' ? 'destroy' : action} ${address}`;
+}
 
 /** Prints one line per event, for logs and pipes. */
 export class LinesView implements ApplyView {
   constructor(private readonly note: CommandIO['note']) {}
 
   started(address: string, action: string): void {
-    this.note(`${DOING[action] ?? action} ${address} …`);
+    this.note(`${describeChange(address, action)} …`);
   }
 
   finished(address: string, action: string, seconds: number): void {
-    this.note(`${DOING[action] ?? action} ${address}: done after ${seconds} s`);
+    this.note(`${describeChange(address, action)}: done after ${seconds} s`);
   }
 
   failed(address: string, action: string): void {
-    this.note(`${DOING[action] ?? action} ${address}: FAILED`);
+    this.note(`${describeChange(address, action)}: FAILED`);
   }
 
   waits(address: string, action: string, awaited: string): void {
-    this.note(`${DOING[action] ?? action} ${address}: waits for ${awaited}`);
+    this.note(`${describeChange(address, action)}: waits for ${awaited}`);
   }
 
   progress(line: string): void {

@@ -78,8 +78,10 @@ const ASKS_FOR_VERSION = /Could not determine version of terraform/;
  */
 export async function synthesise(cwd: string, name: string, options: SynthesisOptions): Promise<SynthesisedStack> {
   if (!environmentName.safeParse(name).success) {
-    throw noStack(
+    throw new QuorateError(
+      'QRT-ENVIRONMENT',
       `"${name}" is not the name of an environment: expected 1 to 31 lower-case letters, digits and dashes`,
+      'Environments are the stacks of the project: specify one of them.',
     );
   }
   const root = findProjectDir(cwd);
@@ -226,14 +228,6 @@ function stackOf(
     dir: resolve(output, found.workingDirectory),
     configurationFile: resolve(output, found.synthesizedStackPath),
   };
-}
-
-function noStack(message: string): QuorateError {
-  return new QuorateError(
-    'QRT-ENVIRONMENT',
-    message,
-    'Environments are the stacks of the project: specify one of them.',
-  );
 }
 
 /** Hides `TF_VAR_…` from the project's program: it would write the values into the configuration. */

@@ -84,13 +84,7 @@ export async function adoptInPlace(
   const stack = await readStack(io, name);
   const hosts = stack.servers.filter((server) => !isNamed(server, options.lost)).map(({ host }) => host);
   await HostShell.logInFirst(hosts, findProjectDir(io.cwd));
-  const shares = sharesOnce(
-    io,
-    input,
-    name,
-    options.holders ? async () => firstAnswering(stack, options.lost) : undefined,
-    options.lost,
-  );
+  const shares = sharesFor(io, input, name, options, async () => stack);
   const orphans = await nodesWithoutStore(environment, hosts);
   if (orphans.length > 0) {
     const run = { io, input, name, options, environment, shares };
@@ -113,6 +107,17 @@ export async function adoptInPlace(
   }
   const token = isOurs ? '' : await rootToken(io, input);
   await takeOver({ io, name, options, environment, shares, token }, inPlace, { isOurs, isApproved: options.yes });
+}
+
+function sharesFor(
+  io: CommandIO,
+  input: ShareInput,
+  name: string,
+  options: InPlaceOptions,
+  read: () => Promise<Stack>,
+) {
+  const through = async () => firstAnswering(await read(), options.lost);
+  return sharesOnce(io, input, name, options.holders ? through : undefined, options.lost);
 }
 
 async function hasCluster({ store }: Environment): Promise<boolean> {
@@ -249,13 +254,7 @@ export async function leaveInPlace(
   options: InPlaceOptions,
   record: InPlaceRecord,
 ): Promise<void> {
-  const shares = sharesOnce(
-    io,
-    input,
-    name,
-    options.holders ? async () => firstAnswering(await readStack(io, name), options.lost) : undefined,
-    options.lost,
-  );
+  const shares = sharesFor(io, input, name, options, () => readStack(io, name));
   let cluster: MixedCluster | undefined;
   const prepare: DayTwoCommand<MixedReport>['prepare'] = async (environment, spec) => {
     // This asks for what `ssh` and sudo need.

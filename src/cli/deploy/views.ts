@@ -1,5 +1,5 @@
 import type { Phase } from '../../cluster/index.js';
-import { type ApplyView, DOING, isCluster, WAITING } from '../../terraform/apply.js';
+import { type ApplyView, describeChange, isCluster, WAITING } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
 
 const CREATE = 'create and update resources';
@@ -61,7 +61,7 @@ export class PhaseView implements ApplyView {
     if (converges && !this.isConverging()) this.enter(CHECK);
     else if (!converges && this.running.length === 0) this.enter(action === 'delete' ? DESTROY : CREATE);
     this.running.push({ address, action });
-    this.progress(`${DOING[action] ?? action} ${address}`);
+    this.progress(describeChange(address, action));
   }
 
   finished(address: string, action: string): void {
@@ -71,7 +71,7 @@ export class PhaseView implements ApplyView {
 
   failed(address: string, action: string): void {
     this.finished(address, action);
-    this.line?.failures.push(`${DOING[action] ?? action} ${address}`);
+    this.line?.failures.push(describeChange(address, action));
   }
 
   waits(address: string, action: string, awaited: string): void {

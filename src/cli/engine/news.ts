@@ -1,6 +1,6 @@
 import { Argument, Command } from 'commander';
 import { refreshReleaseData, releaseDataFile } from '../../engine/index.js';
-import { interruptible, processIO } from '../../lib/index.js';
+import { interruptible } from '../../lib/index.js';
 import {
   type EngineName,
   engineName,
@@ -16,7 +16,7 @@ import type { EngineCommandContext } from './transfer.js';
 
 /** `quorate engine news [ENGINE]`: refreshes the release data, and prints what is known, also when a vendor does not answer. */
 export function newsCommand(
-  { print = processIO.print, note = processIO.note, ...options }: EngineCommandContext,
+  { print, note, ...options }: EngineCommandContext,
   clock: () => number = Date.now,
 ): Command {
   const command = new Command('news')

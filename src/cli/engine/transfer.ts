@@ -9,7 +9,7 @@ import {
   platformFor,
 } from '../../engine/index.js';
 import { exportCaches, importCaches } from '../../image/index.js';
-import { type CommandIO, cacheDirectory, interruptible, processIO } from '../../lib/index.js';
+import { type CommandIO, cacheDirectory, interruptible } from '../../lib/index.js';
 import {
   type Architecture,
   architecture as architectures,
@@ -18,10 +18,9 @@ import {
 } from '../../schema/index.js';
 import { withExitCodes } from '../exit.js';
 
-/** Directories and output of `quorate engine`. All have defaults; tests pass their own. */
-export interface EngineCommandContext
-  extends Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>,
-    Partial<Pick<CommandIO, 'print' | 'note'>> {}
+/** Directories of `quorate engine`. All have defaults; tests pass their own. */
+export type EngineDirectories = Pick<AcquireOptions, 'enginesDir' | 'projectDir' | 'cacheDir' | 'mirror' | 'env'>;
+export type EngineCommandContext = EngineDirectories & Pick<CommandIO, 'print' | 'note'>;
 
 /** The option with which a command works for other machines than this host. */
 export function architectureOption(): Option {
@@ -40,11 +39,7 @@ interface ExportOptions extends ForMachines {
 }
 
 /** `quorate engine export`: one file with all that a computer without a network needs to make images. */
-export function exportCommand({
-  print = processIO.print,
-  note = processIO.note,
-  ...options
-}: EngineCommandContext): Command {
+export function exportCommand({ print, note, ...options }: EngineCommandContext): Command {
   const command = new Command('export')
     .description(
       'write engines, locked plugins, and what machine images are baked from, into one file for an offline host',
@@ -76,7 +71,7 @@ export function exportCommand({
 }
 
 /** `quorate engine import`: takes such a file into the caches of this host. */
-export function importCommand({ note = processIO.note, ...dirs }: EngineCommandContext): Command {
+export function importCommand({ note, ...dirs }: EngineCommandContext): Command {
   const command = new Command('import')
     .description('import what `quorate engine export` wrote on another host')
     .argument('<file>', 'the file')
@@ -94,7 +89,7 @@ export function importCommand({ note = processIO.note, ...dirs }: EngineCommandC
   return withExitCodes(command, { 0: 'all of it is in the cache', 1: 'it was refused; the message names the part' });
 }
 
-async function cachedHere(options: EngineCommandContext, platform: string): Promise<readonly EngineRelease[]> {
+async function cachedHere(options: EngineDirectories, platform: string): Promise<readonly EngineRelease[]> {
   const cached = (await listEngines(options)).filter(
     (engine) => engine.cached !== null && engine.platform === platform,
   );

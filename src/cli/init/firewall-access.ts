@@ -4,10 +4,11 @@ import { PORTS } from '../../schema/index.js';
 import { indented } from './prod-stack.js';
 import { propertiesOf, sourceOf } from './source.js';
 
-interface GuardedServer {
+export interface GuardedServer {
   /** The IP address of its node. */
   readonly own: string;
   readonly found: Discovery | null;
+  /** @default it has none */
   readonly firewall?: Firewall | undefined;
 }
 

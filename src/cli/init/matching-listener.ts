@@ -1,22 +1,15 @@
 // How clients reach an existing installation, in the terms of a stack: certificate, names, redirects and networks.
-import type { Firewall } from '../../drivers/index.js';
 import type { Installation } from '../../operations/adopt/installation/installation.js';
-import type { Discovery } from '../../operations/adopt/installation/read.js';
 import { isLoopback } from '../../operations/adopt/installation/settings.js';
 import { isWithin, PRIVATE_NETWORKS, serverName } from '../../schema/index.js';
-import { firewallAccess } from './firewall-access.js';
+import { firewallAccess, type GuardedServer } from './firewall-access.js';
 import { propertiesOf, sourceOf } from './source.js';
 
 const ROOTS = 'stacks/ca.pem';
 
 /** A server of `--hosts`. */
-export interface ListedServer {
+export interface ListedServer extends GuardedServer {
   readonly address: string;
-  /** The IP address of its node. */
-  readonly own: string;
-  readonly found: Discovery | null;
-  /** @default it has none */
-  readonly firewall?: Firewall | undefined;
   /** The IP address of its `api_addr` on this workstation, if it has one. */
   readonly advertised: string | undefined;
 }
