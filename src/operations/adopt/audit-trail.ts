@@ -1,7 +1,7 @@
 // What becomes of a cluster's audit devices when nodes on the same servers take it over.
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { HostShell } from '../../drivers/index.js';
+import type { HostProblem, HostShell } from '../../drivers/index.js';
 import {
   AUDIT_DEVICE,
   type AuditDevice as Device,
@@ -22,11 +22,6 @@ interface AuditSettings {
   readonly closedSockets?: readonly string[];
 }
 
-interface Obstacle {
-  readonly problem: string;
-  readonly fix: string;
-}
-
 const OWN_LOG = `${SERVICES_HOME}/*/home/${AUDIT_DEVICE.file}`;
 /** Like that of a node's engine, this user ID has no name and no groups. */
 const UNUSED_ID = 61_183;
@@ -41,7 +36,7 @@ const STDOUT = 'audit "file" "stdout" { options { file_path = "stdout" } }';
 export function auditTrail(
   devices: Readonly<Record<string, Device>>,
   settings: AuditSettings,
-): { readonly dependents: readonly Dependent[]; readonly obstacles: readonly Obstacle[] } {
+): { readonly dependents: readonly Dependent[]; readonly obstacles: readonly HostProblem[] } {
   const { engine, auditFiles, configuration } = settings;
   const declared = engineCapabilities(engine).auditByApi ? null : declaredAuditDevices(configuration ?? '');
   const theirs = Object.entries(devices).filter(([path]) => !path.startsWith('quorate-'));
@@ -117,7 +112,7 @@ function declarationObstacles(
   theirs: readonly (readonly [string, Device])[],
   declared: Readonly<Record<string, Device>>,
   auditFiles: readonly string[],
-): Obstacle[] {
+): HostProblem[] {
   const differing = theirs.filter(([path, device]) => path in declared && !isDeepStrictEqual(declared[path], device));
   const obstacles = differing.map(([path]) => ({
     problem: `the stack declares the audit device ${path} differently, so that no node could become the leader`,
@@ -149,7 +144,7 @@ function declarationObstacles(
 export async function rotationObstacles(
   shell: Pick<HostShell, 'host' | 'run'>,
   auditFiles: readonly string[],
-): Promise<Obstacle[]> {
+): Promise<HostProblem[]> {
   const script = `for file in /etc/logrotate.conf /etc/logrotate.d/*; do [ ! -f "$file" ] || { printf '\\f%s\\n' "$file"; cat "$file"; }; done`;
   const patterns = auditFiles.flatMap((file) => [file, `${dirname(file)}/*`, `${file.replace(/\.\w+$/, '')}*`]);
   return (await shell.run('read the rules of logrotate', script)).split('\f').flatMap((text) => {

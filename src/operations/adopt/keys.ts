@@ -1,4 +1,4 @@
-import { addressOf, type ClusterAccess, type ClusterSpec } from '../../cluster/index.js';
+import { addressOf, type JobContext } from '../../cluster/index.js';
 import { ADOPTION, type EntryIn, encryptMessage, ensureKeyPair, isAdopted } from '../../custody/index.js';
 import { sealNamed } from '../../schema/index.js';
 import { newOperationId } from '../../state/index.js';
@@ -17,10 +17,7 @@ export function toShamir(seal: string): string {
   return `${first} it to Shamir first: \`vault operator unseal -migrate\`, with \`disabled = "true"\` in its seal stanza.`;
 }
 
-interface Context {
-  readonly access: ClusterAccess;
-  readonly spec: ClusterSpec;
-}
+type Context = Pick<JobContext, 'access' | 'spec'>;
 
 /** Whether custody holds the keys of a cluster that was adopted into this environment. */
 export async function hasAdopted({ access }: Pick<Context, 'access'>): Promise<boolean> {

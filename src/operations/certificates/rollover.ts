@@ -99,7 +99,7 @@ function second(
     {
       step: { type: 'end-rollover' },
       reason: 'only the new CAs are left',
-      run: ({ access }) => endRollover(access.store),
+      run: ({ access }) => access.store.delete(KEY),
     },
   ];
 }
@@ -229,8 +229,4 @@ export async function noteRollover(
 ): Promise<void> {
   const { since = new Date().toISOString() } = (await readRollover(store)) ?? {};
   await store.put(KEY, encodeJson({ state, since, ...more }));
-}
-
-async function endRollover(store: EnvironmentStore): Promise<void> {
-  await store.delete(KEY);
 }

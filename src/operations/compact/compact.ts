@@ -93,12 +93,6 @@ async function addressesOf({ stack }: LastStack, files: readonly DataFile[]): Pr
 /** The data files of all nodes, and who is the leader. */
 type Files = Omit<Storage, 'free'>;
 
-async function filesOf(environment: Environment): Promise<Files> {
-  const files = await readFiles(environment);
-  if (files) return files;
-  throw notDeployed(environment);
-}
-
 async function assertFree(environment: Environment): Promise<void> {
   const busy = await busyWith(environment);
   if (busy === null) return;
@@ -180,10 +174,10 @@ export function size(bytes: number | null): string {
   return bytes === null ? 'unknown' : sizeIn(bytes, 'MiB', Math.round);
 }
 
-/** How large the data files of all nodes are, who is the leader, and what its log is like; undefined before the first deploy. */
-async function readFiles(environment: Environment): Promise<Omit<Storage, 'free'> | undefined> {
+/** How large the data files of all nodes are, who is the leader, and what its log is like. */
+async function filesOf(environment: Environment): Promise<Files> {
   const observed = await observeCluster(environment);
-  if (!observed) return undefined;
+  if (!observed) throw notDeployed(environment);
   const files = membersOf(observed.spec).map(({ machine_id: node, slot }) => {
     const status = observed.observation.nodes.find(({ machine }) => machine.id === node)?.status;
     return { node, slot, bytes: status?.data_bytes ?? null };

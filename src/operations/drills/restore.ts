@@ -8,7 +8,6 @@ import {
   confirmedKeys,
   ensureLocalOrNewer,
   findStored,
-  type JobContext,
   newestStored,
   readPlanContext,
   snapshot,
@@ -48,7 +47,8 @@ export function restoreDrillJob(
       step: { type: 'plant-canary' },
       reason: 'the drill looks for this marker after the restore; it is a policy that allows nothing',
       run: async (ctx) => {
-        const leader = await engineOfLeader(ctx, 'configure');
+        const address = await addressOf(ctx, assertLed(await readPlanContext(ctx)));
+        const leader = await ctx.access.logins.as('configure', address);
         await ctx.lock.assertHeld();
         canary = await plantCanary(store, leader, entry.cluster_id);
       },
@@ -183,12 +183,6 @@ function stopwatch(): () => number {
     last = now;
     return lap;
   };
-}
-
-/** A client of the node that is the leader now, logged in with this role. @throws QuorateError `QRT-NO-LEADER` */
-async function engineOfLeader(context: JobContext, role: 'configure'): Promise<EngineClient> {
-  const leader = assertLed(await readPlanContext(context));
-  return await context.access.logins.as(role, await addressOf(context, leader));
 }
 
 const KEY = 'drills/canary';

@@ -1,11 +1,4 @@
-import {
-  type ClusterSpec,
-  type JobContext,
-  list,
-  type PlanContext,
-  readPlanContext,
-  SilentNodes,
-} from '../../cluster/index.js';
+import { type ClusterSpec, type JobContext, list, readPlanContext, SilentNodes } from '../../cluster/index.js';
 import { type EntryIn, SealedStore } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { QuorateError } from '../../schema/index.js';
@@ -19,7 +12,6 @@ export interface Origin {
   readonly leader: string | null;
   /** Machines whose engine may run and whose agent answers. */
   readonly reached: readonly string[];
-  readonly planContext: PlanContext;
 }
 
 /** What the operator says about the environment that the cluster moves away from. */
@@ -66,7 +58,7 @@ export async function originOf(
     );
   }
   const reached = observed.nodes.filter(({ report }) => report !== null).map(({ id }) => id);
-  return { environment, spec, keys, leader, reached, planContext };
+  return { environment, spec, keys, leader, reached };
 }
 
 function noKeys(name: string): QuorateError {

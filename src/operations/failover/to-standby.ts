@@ -243,8 +243,9 @@ function noSnapshot(name: string): QuorateError {
 
 /** The newest snapshot of a cluster, from its own directory, its machines or its object storage; null without any. */
 async function newestOf(origin: Origin): Promise<SnapshotManifest | null> {
+  const { environment, spec } = origin;
   const own = (await ownKept(origin))[0]?.manifest ?? null;
-  const shipped = await withShipped(origin, newestCopy);
+  const shipped = spec.snapshots?.storage ? await withCopies(environment, spec, newestCopy) : null;
   if (own === null || shipped === null) return own ?? shipped;
   return own.id === shipped.id || newestFirst([own, shipped])[0] === own ? own : shipped;
 }
@@ -265,12 +266,4 @@ async function bringNewest(origin: Origin, to: Environment): Promise<SnapshotMan
 async function ownKept({ environment, spec, keys }: Origin): Promise<readonly StoredSnapshot[]> {
   const { kept } = await withCluster(environment, spec, storedSnapshots);
   return kept.filter(({ manifest }) => manifest.cluster_id === keys.cluster_id && isOrdinary(manifest));
-}
-
-async function withShipped<T>(
-  { environment, spec }: Origin,
-  use: Parameters<typeof withCopies<T | null>>[2],
-): Promise<T | null> {
-  if ((spec.snapshots?.storage ?? null) === null) return null;
-  return await withCopies(environment, spec, use);
 }

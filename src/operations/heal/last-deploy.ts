@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
@@ -74,7 +74,7 @@ export async function wasDeployedAfter({ working }: Environment, when: string | 
 
 /** Writes the configuration into a directory for Terraform to run in. */
 export function layOut({ files: texts }: LastDeploy, dir: string): void {
-  if (!existsSync(dir)) mkdirSync(dir, { recursive: true, mode: 0o700 });
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
   for (const [name, text] of Object.entries(texts))
     writeFileSync(join(dir, name), name === 'cdk.tf.json' ? ignoringSetUp(text) : text, { mode: 0o600 });
 }

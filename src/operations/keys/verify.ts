@@ -54,7 +54,8 @@ export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
       async (ctx) => {
         if (waiting) return await proveNew(ctx, api, shares);
         return await proveByToken(ctx, { engine, ceremonies }, entry, shares).catch((error: unknown) => {
-          throw entry.pending !== null && isWrong(error) ? notInForce(spec.environment, error) : error;
+          if (entry.pending === null || !hasCode(error, 'QRT-WRONG-SHARE')) throw error;
+          throw notInForce(spec.environment, error);
         });
       },
     );
@@ -113,10 +114,6 @@ async function proveByToken(
     if (pending !== null) await access.sealed.apply({ event: 'rekey-proven' });
   }
   return { of: pending === null ? 'shares in force' : 'new shares', given, required, proven: token !== null };
-}
-
-function isWrong(error: unknown): boolean {
-  return hasCode(error, 'QRT-WRONG-SHARE');
 }
 
 /** The leader keeps a rekeying only in its memory, so that it is lost when leadership moves. */

@@ -141,7 +141,6 @@ async function restore(
         : 'no key was given. From time to time, have the share holders run this with `--shares -`.';
       return;
     }
-    await copy.askForShares();
     await copy.open(program);
     report.cluster = await copy.cluster();
     report.verified = ['archive', 'restore', 'unseal'];

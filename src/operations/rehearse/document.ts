@@ -1,3 +1,4 @@
+import { counted } from '../../lib/index.js';
 import { escaped, htmlPage, tag } from '../../rollout-report/index.js';
 import { type Paint, visible } from '../../schema/index.js';
 
@@ -31,9 +32,7 @@ export function asText(
     '',
     paint('bold', title),
     ...(style === 'folded'
-      ? [
-          `  ${items.length} ${items.length === 1 ? 'entry' : 'entries'}: --out FILE writes them into a page, Markdown or JSON.`,
-        ]
+      ? [`  ${counted(items.length, 'entry', 'entries')}: --out FILE writes them into a page, Markdown or JSON.`]
       : items.flatMap(([head, ...lines], index) => [
           `  ${style === 'numbered' ? `${index + 1}. ` : ''}${head}`,
           ...lines.map((line) => `    ${line}`),

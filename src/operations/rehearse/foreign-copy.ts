@@ -120,34 +120,28 @@ export class ForeignCopy {
     );
   }
 
-  /** Asks for the shares, unless a token replaces them. @returns whether there are any */
-  async askForShares(): Promise<boolean> {
-    const { request, snapshot } = this;
-    if (snapshot.seal.type === 'shamir' || !request.token) this.#shares = await request.shares(snapshot.seal);
-    return this.#shares.length > 0;
-  }
-
   /**
-   * Restores the snapshot, unseals it, and gets a token if there are shares or the user gave one.
+   * Asks for the shares, unless a token replaces them. Restores the snapshot, unseals it, and gets a token if there are
+   * shares or the user gave one.
    *
    * @returns milliseconds of the restart
    * @throws QuorateError `QRT-REHEARSE`, whose cause is {@link NotServing} if the engine does not open the data
    */
   async open(program: Program): Promise<number> {
+    const { request, snapshot } = this;
+    if (snapshot.seal.type === 'shamir' || !request.token) this.#shares = await request.shares(snapshot.seal);
     const withoutAudit = async (error: unknown) => {
       // An engine that cannot audit rejects every request, also the one that would disable the device.
       if (!(await this.sandbox.auditFailed())) throw error;
       const reason = 'none of them works in the sandbox, so the copy ran without them';
       this.untried.push({ kind: 'audit', subject: 'sys/audit', reason });
-      this.request.progress('no audit device works in the sandbox: starting again without them');
+      request.progress('no audit device works in the sandbox: starting again without them');
       return await this.#open(program, false);
     };
     return await this.#open(program, true)
       .catch(withoutAudit)
       .catch((cause: unknown) => {
-        throw cause instanceof NotServing
-          ? notOpened(releaseName(program.release), this.snapshot.seal.type, cause)
-          : cause;
+        throw cause instanceof NotServing ? notOpened(releaseName(program.release), snapshot.seal.type, cause) : cause;
       });
   }
 

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { STORAGE_TOKENS } from '../../environment/index.js';
 import { type Bucket, openBucket } from '../../object-storage/index.js';
-import { cloudBucketAt, QuorateError, reasonOf } from '../../schema/index.js';
+import { cloudBucketAt, onCode, QuorateError, reasonOf } from '../../schema/index.js';
 import type { OpenRequest } from './foreign-copy.js';
 import { refusal } from './input-files.js';
 import { HEADER_BYTES, headerIn } from './snapshot.js';
@@ -43,7 +43,8 @@ export async function newestSnapshot(
   if (!isBucket(source)) {
     if (!(await stat(source).catch(() => null))?.isDirectory()) return { file: source, name: source };
     const paths = (await readdir(source, { recursive: true })).map((name) => join(source, name));
-    const isFile = async (path: string) => (await stat(path).catch(nullIfGone))?.isFile();
+    // A file may have been pruned meanwhile, or be a dangling link. Any other file might be the newest snapshot.
+    const isFile = async (path: string) => (await stat(path).catch(onCode(null, 'ENOENT')))?.isFile();
     const areFiles = await Promise.all(paths.map(isFile)).catch(unreadable(source));
     const files = paths.filter((_, at) => areFiles[at]);
     const file = await newestOf(source, files, async (path) => createReadStream(path), request).catch(
@@ -66,12 +67,6 @@ export async function newestSnapshot(
   } finally {
     await bucket.close();
   }
-}
-
-/** For `catch`: a file that was pruned meanwhile, or a dangling link. Any other file might be the newest snapshot. */
-function nullIfGone(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOENT') return null;
-  throw error;
 }
 
 function unreadable(source: string) {

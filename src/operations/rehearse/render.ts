@@ -164,9 +164,8 @@ export function gapSections(untried: readonly Untried[], samples: readonly strin
 
 function sectionsOf({ breaks, differences, untried, samples, notes, changelog, steps }: RehearsalReport): Section[] {
   const noted = ({ release, text, concerns }: Note): Item => {
-    const more = concerns.length > MOST_PATHS ? ` and ${concerns.length - MOST_PATHS} more` : '';
-    const paths = concerns.slice(0, MOST_PATHS).map((path) => `\`${path}\``);
-    return [[release, ...paths].join(', ') + more, text];
+    const paths = concerns.map((path) => `\`${path}\``);
+    return [some([release, ...paths], ', ', 1 + MOST_PATHS), text];
   };
   const held = differences.filter(({ kind }) => kind === 'client');
   const removed = differences.filter(({ kind }) => kind === 'endpoint');

@@ -1,6 +1,7 @@
 import semver from 'semver';
 import { judgePair } from '../../cluster/index.js';
 import { engineCapabilities, releaseName } from '../../engine/index.js';
+import { counted } from '../../lib/index.js';
 import {
   type Baseline,
   byCause,
@@ -223,9 +224,7 @@ export function stepsOf(
   return [
     ...(breaks.length > 0 ? ['Fix what breaks, then rehearse again with a new snapshot.'] : []),
     ...(seal.type === 'shamir'
-      ? [
-          `Have ${seal.threshold} share ${seal.threshold === 1 ? 'holder' : 'holders'} available: each restart needs them.`,
-        ]
+      ? [`Have ${counted(seal.threshold, 'share holder')} available: each restart needs them.`]
       : []),
     ...moves,
   ];
@@ -234,5 +233,5 @@ export function stepsOf(
 /** The proof of the sandbox, in words. */
 export function isolationLine({ interfaces, reaches, refused }: RehearsalReport['fence']): string {
   const way = reaches.length === 0 ? 'nothing' : `only its seal, ${reaches.join(' and ')}`;
-  return `Isolated: the copy reaches ${way}. Verified from inside: its only interface is ${interfaces.join(', ')}, and ${refused} ${refused === 1 ? 'address' : 'addresses'} of the cluster cannot be reached. It has its own file system.`;
+  return `Isolated: the copy reaches ${way}. Verified from inside: its only interface is ${interfaces.join(', ')}, and ${counted(refused, 'address', 'addresses')} of the cluster cannot be reached. It has its own file system.`;
 }

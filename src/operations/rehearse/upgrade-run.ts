@@ -82,7 +82,6 @@ export class UpgradeRun {
         'it stands in for the current release: Vault before 1.9 does not record its version. Give yours with --program FILE';
       untried.push({ kind: 'version', subject: name, reason });
     }
-    await copy.askForShares();
     const took = await copy.open(program);
     this.#memory = 0;
     this.cluster = await copy.cluster();

@@ -1,5 +1,6 @@
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { mapLimited } from '../../lib/index.js';
+import { some } from '../../sandbox/index.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
 import {
   enableAgain,
@@ -254,14 +255,10 @@ function changedMeanwhile(path: string) {
   };
 }
 
-const MOST_NAMED = 5;
-
 function existing(changed: readonly SecretDifference[]): QuorateError {
-  const names = changed.slice(0, MOST_NAMED).map(({ path }) => path);
-  const more = changed.length > MOST_NAMED ? ` and ${changed.length - MOST_NAMED} more` : '';
   return new QuorateError(
     'QRT-SECRET-EXISTS',
-    `${names.join(', ')}${more} exist with other content than in the snapshot; nothing was changed`,
+    `${some(changed.map(({ path }) => path))} exist with other content than in the snapshot; nothing was changed`,
     '`quorate secret diff` lists the fields that differ. Add --overwrite to restore these as well.',
   );
 }

@@ -33,7 +33,6 @@ export async function withForeignSnapshot<R>(request: ForeignRequest, use: (side
     assertSameSeal(snapshot, settings);
     copy = await ForeignCopy.in(isolation, snapshot, request, [cluster.address]);
     const program = await copy.program(snapshot.release ?? unrecordedRelease(request.programs));
-    await copy.askForShares();
     await copy.open(program);
     const [then, now] = [await copy.cluster(), await cluster.sealStatus()];
     if (then.id !== now.cluster_id)

@@ -127,7 +127,6 @@ async function openCopy(request: RehearsalRequest, file: string, path: string, p
     // The token may be bound to addresses, and becoming the leader needs none.
     const opening = { ...request, settings, token: undefined, shares: async () => shares, programs: [] };
     copy = await ForeignCopy.in(isolation, await inspectSnapshot(file, signal), opening);
-    await copy.askForShares();
     await copy.open({ release: stack.engine, path });
     return undefined;
   } finally {
