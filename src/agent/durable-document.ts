@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type * as z from 'zod';
 import { removeDurably, writeDurably } from '../lib/atomic-file.js';
+import { tryParseJson } from '../lib/json.js';
 
 /** A JSON document on disk, checked against its schema when it is read. */
 export class DurableDocument<T> {
@@ -14,19 +15,10 @@ export class DurableDocument<T> {
    */
   read(): T | undefined {
     if (!existsSync(this.path)) return undefined;
-    const parsed = this.schema.safeParse(this.json());
+    const parsed = this.schema.safeParse(tryParseJson(readFileSync(this.path, 'utf8')));
     if (parsed.success) return parsed.data;
     const wrong = parsed.error.issues.map(({ path, code }) => `${path.join('.') || 'document'} (${code})`);
     throw new Error(`${this.path} is not what this agent writes: ${wrong.join(', ')}`);
-  }
-
-  private json(): unknown {
-    try {
-      return JSON.parse(readFileSync(this.path, 'utf8'));
-    } catch (error) {
-      if (error instanceof SyntaxError) return undefined;
-      throw error;
-    }
   }
 
   write(value: T): void {

@@ -42,7 +42,7 @@ import { relayToEngine } from './http/relay.js';
 import { dispatch } from './http/router.js';
 import { ensureKeys } from './keys/keys.js';
 import { agentLog, whileWritable } from './log.js';
-import type { Node } from './node.js';
+import { keepPolling, type Node } from './node.js';
 import { ensureOperators } from './operators.js';
 import { answerHardwareCommand } from './peers/hardware-command.js';
 import { HeldKeys } from './peers/held-keys.js';
@@ -187,11 +187,7 @@ async function serve(node: Node, ports: PeerPorts, layout?: MachineLayout) {
 
 /** Unseals a seal server after a restart. Until then the members stay sealed and try again every 5 s. */
 function keepUnsealed(node: Node): void {
-  const poll = (): void =>
-    void unsealServer(node)
-      .catch((error) => node.log.warn({ reason: reasonOf(error) }, 'the seal server is still sealed'))
-      .finally(() => setTimeout(poll, SEAL_WATCH_MS).unref());
-  poll();
+  keepPolling(node, SEAL_WATCH_MS, 'the seal server is still sealed', () => unsealServer(node));
   const renew = () =>
     void renewMinter(node).catch((error) =>
       node.log.warn({ reason: reasonOf(error) }, 'its own token was not renewed'),

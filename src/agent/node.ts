@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import type { Leader } from '../engine/client/leader.js';
 import { writeDurably } from '../lib/atomic-file.js';
 import type { Serializer } from '../lib/serialize.js';
 import {
@@ -8,6 +9,7 @@ import {
   type IdentityDocument,
   type ImagePlugin,
   peerKeysNeeded,
+  reasonOf,
   SERVING_CODES,
   type SnapshotState,
   type SystemState,
@@ -98,6 +100,31 @@ export function slownessAt({ memory }: Pick<Node, 'memory'>): number {
 /** How long the agent waits for an engine that it only looks at. Each timeout costs a slow machine a new TLS handshake. */
 export function briefly(node: Pick<Node, 'memory'>): { readonly deadlineMs: number } {
   return { deadlineMs: 1_000 * slownessAt(node) };
+}
+
+/** The status code of the engine's health check; null when it does not answer. */
+export async function ownHealthCode(node: Node): Promise<number | null> {
+  const health = await node.engine
+    .get()
+    .health(briefly(node))
+    .catch(() => null);
+  return health?.code ?? null;
+}
+
+/** What the engine says of its leader; null unless it runs and answers, which only an unsealed one does. */
+export async function ownLeader(node: Node): Promise<Leader | null> {
+  if (node.supervisor.process !== 'running') return null;
+  return await node.engine
+    .get()
+    .leader(briefly(node))
+    .catch(() => null);
+}
+
+/** Repeats work for as long as the agent runs, with a pause after each run. @param failure logged when a run fails */
+export function keepPolling(node: Node, pauseMs: number, failure: string, work: () => Promise<void>): void {
+  void work()
+    .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, failure))
+    .finally(() => setTimeout(() => keepPolling(node, pauseMs, failure, work), pauseMs).unref());
 }
 
 /**

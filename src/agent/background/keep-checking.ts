@@ -1,6 +1,6 @@
 import { reasonOf } from '../../protocol/index.js';
 import { LogFollower } from '../engine/log-follower.js';
-import { briefly, type Node } from '../node.js';
+import { keepPolling, type Node, ownLeader } from '../node.js';
 import { observerOf } from '../watch/observer.js';
 import { LoggedFailures } from './logged-failures.js';
 import { Survey } from './survey.js';
@@ -14,12 +14,9 @@ const MOUNT_CHANGED = /^\S+ \[INFO\] +\S+: (successful mount|successfully unmoun
 /** Keeps `node.background` up to date while this node is the leader, so that `status` and metrics cost no request. */
 export function keepCheckingBackground(node: Node): void {
   let term: Term | undefined;
-  const check = async (): Promise<void> => {
-    if (!node.memory.get().admitted || node.supervisor.process !== 'running' || node.faults.has('disk')) return;
-    const own = await node.engine
-      .get()
-      .leader(briefly(node))
-      .catch(() => null);
+  keepPolling(node, POLL_MS, 'background work was not checked', async () => {
+    if (!node.memory.get().admitted || node.faults.has('disk')) return;
+    const own = await ownLeader(node);
     if (own === null) return;
     const since = own.is_self ? Date.parse(own.active_time ?? '') || 0 : undefined;
     if (since !== term?.since) {
@@ -28,12 +25,7 @@ export function keepCheckingBackground(node: Node): void {
     }
     await term?.check(Date.now());
     if (!node.background?.unchecked) observerOf(node).checked('background');
-  };
-  const poll = (): void =>
-    void check()
-      .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'background work was not checked'))
-      .finally(() => setTimeout(poll, POLL_MS).unref());
-  poll();
+  });
 }
 
 /** One term as the leader. Nothing carries over, because a new leader retries all overdue work at once. */

@@ -12,23 +12,10 @@ import { isWithPeerSeal } from '../state.js';
 import { observerOf } from '../watch/observer.js';
 import { filesOf } from './own-files.js';
 
-type EngineView = AgentStatus['engine'];
-type EngineAnswers = Pick<
-  EngineView,
-  | 'health_code'
-  | 'initialized'
-  | 'sealed'
-  | 'seal_type'
-  | 'shares'
-  | 'unseal_progress'
-  | 'migration'
-  | 'removed'
-  | 'version'
-  | 'cluster_id'
-  | 'is_leader'
-  | 'leader_address'
-  | 'active_since'
-  | 'applied_index'
+/** The part of the status that the engine answers itself. The agent knows the rest. */
+type EngineAnswers = Omit<
+  AgentStatus['engine'],
+  'release' | 'process' | 'pid' | 'restarts' | 'restarted' | 'has_data' | 'last_error'
 >;
 
 const SILENT: EngineAnswers = {

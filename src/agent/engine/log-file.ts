@@ -73,10 +73,6 @@ export function logEntries(lines: readonly string[]): string[] {
 
 /** The last error in the log as one line, or null. */
 export function lastErrorLine(path: string): string | null {
-  return (
-    logEntries(tailOf(path).split('\n'))
-      .filter((line) => COMPLAINT.test(line))
-      .at(-1)
-      ?.slice(0, 500) ?? null
-  );
+  const last = logEntries(tailOf(path).split('\n')).findLast((line) => COMPLAINT.test(line));
+  return last?.slice(0, 500) ?? null;
 }

@@ -6,7 +6,7 @@ import { httpText } from '../../lib/http.js';
 import { waitUntil } from '../../lib/wait-until.js';
 import { listenerOf, reasonOf } from '../../protocol/index.js';
 import { askMachine, rootAnswer } from '../engine/root-command.js';
-import { acceptsClients, briefly, type Node, writeConfiguration } from '../node.js';
+import { acceptsClients, briefly, type Node, ownHealthCode, writeConfiguration } from '../node.js';
 import { followAdmission } from './virtual-ip.js';
 
 /** Time for a request that the packet filter has not seen to reach the leader, and for an upload to send a packet. */
@@ -73,11 +73,7 @@ export class ClientConnections {
   async awaitActive(): Promise<boolean> {
     const { node } = this;
     while (node.holdsClients) {
-      const health = await node.engine
-        .get()
-        .health(briefly(node))
-        .catch(() => undefined);
-      if (health?.code === 200) return true;
+      if ((await ownHealthCode(node)) === 200) return true;
       await delay(2 * POLL_MS);
     }
     return false;

@@ -60,13 +60,11 @@ import type { Route } from './router.js';
  * @param clients only where the node has a packet filter
  */
 export function agentCommands(node: Node, clients?: ClientConnections): Route[] {
-  const change =
-    (work: (body: unknown, query: URLSearchParams) => Promise<unknown>): Route['answer'] =>
-    (body, query) =>
-      node.changes.run(() => {
-        refuseWhileDiskHangs(node);
-        return work(body, query);
-      });
+  const change: Change = (work) => (body, query) =>
+    node.changes.run(() => {
+      refuseWhileDiskHangs(node);
+      return work(body, query);
+    });
   const { machine_id } = node.identity;
   const everybody: Route[] = [
     { method: 'GET', path: '/v1/status', answer: (_, query) => status(node, query.get('engine') !== 'unasked') },

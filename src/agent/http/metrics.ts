@@ -16,28 +16,23 @@ import { isFitForTraffic, type Node } from '../node.js';
 const NO_SNAPSHOTS = { newest: null, size: null, duration_ms: null, failure: null, uncopied: null };
 const registry = new Registry();
 collectDefaultMetrics({ register: registry });
-const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers: [registry] });
+const gauge = (name: string, help: string, ...labelNames: string[]): Gauge =>
+  new Gauge({ name, help, labelNames, registers: [registry] });
 
 const up = gauge('quorate_engine_up', '1 while the engine answers');
 const sealed = gauge('quorate_engine_sealed', '1 while the engine is sealed');
 const active = gauge('quorate_engine_active', '1 on the active node');
-const release = new Gauge({
-  name: 'quorate_engine_info',
-  help: '1, with the name and the version of the engine',
-  labelNames: ['name', 'version'],
-  registers: [registry],
-});
+const release = gauge('quorate_engine_info', '1, with the name and the version of the engine', 'name', 'version');
 const admitted = gauge('quorate_admitted', '1 once the node may take traffic');
 const ready = gauge(
   'quorate_ready',
   '1 while the node accepts traffic: it is admitted, its engine serves, and it receives the Raft log',
 );
-const fault = new Gauge({
-  name: 'quorate_node_fault',
-  help: '1 while this fault keeps the node out of its cluster, although its engine may run',
-  labelNames: ['kind'],
-  registers: [registry],
-});
+const fault = gauge(
+  'quorate_node_fault',
+  '1 while this fault keeps the node out of its cluster, although its engine may run',
+  'kind',
+);
 const wanted = gauge('quorate_nodes_wanted', 'Nodes that the stack has');
 const leases = gauge('quorate_leases', 'Leases of the cluster; only the leader knows them');
 const failures = gauge(
@@ -45,12 +40,11 @@ const failures = gauge(
   'Requests that the engine failed to answer since it started, counted on the leader; on OpenBao those that it could not audit',
 );
 // Metrics need no token, so they do not name the mount.
-const background = new Gauge({
-  name: 'quorate_background_failures',
-  help: 'Leases, static roles, CRLs or periodic tasks for which this kind of background work fails; only on the leader',
-  labelNames: ['kind'],
-  registers: [registry],
-});
+const background = gauge(
+  'quorate_background_failures',
+  'Leases, static roles, CRLs or periodic tasks for which this kind of background work fails; only on the leader',
+  'kind',
+);
 const restarts = gauge('quorate_engine_restarts', 'Engine restarts since this agent started');
 const appliedIndex = gauge('quorate_raft_applied_index', 'Last raft entry applied by this node');
 const certificateEnd = gauge(
@@ -65,12 +59,11 @@ const diskFree = gauge('quorate_disk_free_bytes', "Free space on the disk with t
 const diskSize = gauge('quorate_disk_size_bytes', "Size of the disk with the engine's data");
 const rebootPending = gauge('quorate_reboot_pending', '1 while an installed update waits for a reboot');
 const packagesBuilt = gauge('quorate_packages_newest_seconds', 'The day of the newest package, seconds since 1970');
-const supportEnd = new Gauge({
-  name: 'quorate_support_end_seconds',
-  help: "When the security updates of the operating system or the agent's runtime end, seconds since 1970",
-  labelNames: ['part'],
-  registers: [registry],
-});
+const supportEnd = gauge(
+  'quorate_support_end_seconds',
+  "When the security updates of the operating system or the agent's runtime end, seconds since 1970",
+  'part',
+);
 
 const snapshotPeriod = gauge('quorate_snapshot_period_seconds', 'Time between two scheduled snapshots; 0 for none');
 const snapshotTaken = gauge(
@@ -106,16 +99,14 @@ const auditDevice = gauge(
   "1 while an audit device fails and the node's own file works",
 );
 
-const labelled = (name: string, help: string, ...labelNames: string[]): Gauge =>
-  new Gauge({ name, help, labelNames, registers: [registry] });
-const pathUp = labelled(
+const pathUp = gauge(
   'quorate_path_up',
   '1 if the last new connection to this port of another node worked',
   'peer',
   'path',
 );
-const listenerUp = labelled('quorate_listener_up', "The same for the node's own ports", 'peer', 'path');
-const overdue = labelled(
+const listenerUp = gauge('quorate_listener_up', "The same for the node's own ports", 'peer', 'path');
+const overdue = gauge(
   'quorate_check_overdue',
   '1 while this check of the agent has had no result for too long',
   'check',

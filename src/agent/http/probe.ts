@@ -6,7 +6,7 @@ import type { Server as NetServer, Socket } from 'node:net';
 import { nodeCapabilities } from '../../engine/node-capabilities.js';
 import { BALANCER_HEADER, isWithin, listenerOf, PREFERRED_HEADER } from '../../protocol/index.js';
 import { selfSigned } from '../keys/keys.js';
-import { briefly, isEnrolled, isFitForTraffic, type Node } from '../node.js';
+import { isEnrolled, isFitForTraffic, type Node, ownHealthCode } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
 
 /** Balancers of clouds check every 2 to 5 seconds. */
@@ -94,11 +94,7 @@ export function tls(node: Node): { key: Buffer; cert: Buffer } {
 /** The status code of the engine's health check; null unless the node is admitted and its engine answers. */
 export async function healthCodeOf(node: Node): Promise<number | null> {
   if (!node.memory.get().admitted || node.supervisor.process !== 'running') return null;
-  const health = await node.engine
-    .get()
-    .health(briefly(node))
-    .catch(() => undefined);
-  return health?.code ?? null;
+  return await ownHealthCode(node);
 }
 
 /** Whether the stack wants clients at standbys, which then answer reads themselves. */

@@ -1,6 +1,7 @@
 import { createConnection } from 'node:net';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
+import { readAtMost } from '../../lib/read-at-most.js';
 import { reasonOf } from '../../protocol/index.js';
 import { type Hardware, hardwareRequest, ownHardware } from './hardware.js';
 
@@ -33,11 +34,8 @@ export async function answerHardwareCommand(): Promise<void> {
 }
 
 async function requestIn(input: AsyncIterable<Buffer>) {
-  let request = Buffer.alloc(0);
-  for await (const chunk of input) {
-    request = Buffer.concat([request, chunk]);
-    if (request.length > LONGEST_REQUEST) throw new Error(`the request has more than ${LONGEST_REQUEST} bytes`);
-  }
+  const tooLarge = () => new Error(`the request has more than ${LONGEST_REQUEST} bytes`);
+  const request = await readAtMost(input, LONGEST_REQUEST, tooLarge);
   try {
     return hardwareRequest.parse(JSON.parse(String(request)));
   } catch {

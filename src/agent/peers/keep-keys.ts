@@ -3,13 +3,13 @@ import type { Server as TlsServer } from 'node:https';
 import type { ListenOptions, Server } from 'node:net';
 import { transitServer } from '../../engine/transit-server.js';
 import { listenerOf, masterFingerprints, type PeerKeys, reasonOf } from '../../protocol/index.js';
-import { isEnrolled, type Node } from '../node.js';
+import { isEnrolled, keepPolling, type Node } from '../node.js';
 import { askPeers } from './ask-peers.js';
 import { ownHardware } from './hardware.js';
 import { hardwareBehind } from './hardware-command.js';
 import { peerServer, peerTls } from './peer-server.js';
 import { takeKeys } from './take-keys.js';
-import { WrappedKeys } from './wrapped-keys.js';
+import { TICK_MS, WrappedKeys } from './wrapped-keys.js';
 
 const WITHOUT_KEYS_MS = 1_000;
 /** A node that a deploy did not reach learns within this time of a removal, and of a new key. */
@@ -66,7 +66,7 @@ export function keepKeys(node: Node, ports: PeerPorts, commandSocket?: string): 
       .catch(reasonOf)
       .then(complain)
       .finally(() => setTimeout(poll, node.peerKeys.held ? WITH_KEYS_MS : WITHOUT_KEYS_MS).unref());
-  void poll().then(() => wrapped.keep());
+  void poll().then(() => keepPolling(node, TICK_MS, 'the unwrapped keys were not taken', () => wrapped.tend()));
 }
 
 /** @returns why no member has answered; empty when one has */

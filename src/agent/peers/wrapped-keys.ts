@@ -18,7 +18,7 @@ const document = z.object({
 });
 type Stored = z.infer<typeof document>;
 
-const TICK_MS = 1_000;
+export const TICK_MS = 1_000;
 /** A cleared TPM or an unreachable HSM is reported within this time, and not only at the next power cut. */
 const CHECK_MS = 300_000;
 const LONGEST_RETRY_MS = { withKeys: 60_000, without: 5_000 };
@@ -42,13 +42,6 @@ export class WrappedKeys {
     this.#document = new DurableDocument(join(dirname(node.home.peerSeal), 'wrapped-keys.json'), document);
     node.peerKeys.onChange = async () =>
       void (await Promise.race([this.#check(), delay(DEPLOY_WAITS_MS, null, { ref: false })]));
-  }
-
-  /** Calls {@link tend} for as long as the agent runs. */
-  keep(): void {
-    void this.tend()
-      .catch((error: unknown) => this.node.log.warn({ reason: reasonOf(error) }, 'the unwrapped keys were not taken'))
-      .finally(() => setTimeout(() => this.keep(), TICK_MS).unref());
   }
 
   /** Gives the node its keys if it has none, and otherwise verifies, writes or deletes the copy when that is due. */

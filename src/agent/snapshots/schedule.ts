@@ -1,6 +1,6 @@
 import type { RuntimeConfiguration, SnapshotSchedule, SnapshotState } from '../../protocol/index.js';
 import type { SnapshotCopies } from '../../snapshots/copies/snapshot-copies.js';
-import { briefly, type Node } from '../node.js';
+import { type Node, ownHealthCode } from '../node.js';
 import { copiesIn } from './copies.js';
 
 /** The snapshot schedule that the leader has to follow, and what it needs for that. */
@@ -39,10 +39,5 @@ const NOTHING: SnapshotState = {
 };
 
 async function leads(node: Node): Promise<boolean> {
-  if (node.supervisor.process !== 'running') return false;
-  const health = await node.engine
-    .get()
-    .health(briefly(node))
-    .catch(() => null);
-  return health?.code === 200;
+  return node.supervisor.process === 'running' && (await ownHealthCode(node)) === 200;
 }

@@ -1,7 +1,7 @@
 import type { Leader } from '../../engine/client/leader.js';
 import { reasonOf } from '../../protocol/index.js';
 import type { DiskWatch } from '../disk/disk-watch.js';
-import { briefly, isEnrolled, mayRun, type Node } from '../node.js';
+import { isEnrolled, keepPolling, mayRun, type Node, ownLeader } from '../node.js';
 import { AuditWatch } from './audit-watch.js';
 import { DataWatch } from './data-watch.js';
 import { LogWatch } from './log-watch.js';
@@ -17,15 +17,9 @@ const POLL_MS = 2_000;
 export function keepWatching(node: Node, disk: LeaderGuard): void {
   const watch = new MemberWatch(node, disk);
   const { paths, incidents } = observerOf(node);
-  const failed = (error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the node could not be watched');
-  for (const each of [watch, incidents]) {
-    const poll = (): void =>
-      void each
-        .poll()
-        .catch(failed)
-        .finally(() => setTimeout(poll, POLL_MS).unref());
-    poll();
-  }
+  const failure = 'the node could not be watched';
+  for (const each of [watch, incidents]) keepPolling(node, POLL_MS, failure, () => each.poll());
+  const failed = (error: unknown) => node.log.warn({ reason: reasonOf(error) }, failure);
   setInterval(() => void paths.poll().catch(failed), POLL_MS).unref();
 }
 
@@ -86,14 +80,8 @@ export class MemberWatch {
 
   /** What the engine says; null while it is not a member that serves, so that nothing is expected of it. */
   async #ownEngine(): Promise<Leader | null> {
-    const { memory, supervisor, engine } = this.node;
-    const { listener, recovery } = memory.get();
+    const { listener, recovery } = this.node.memory.get();
     const isMember = listener === 'public' && recovery === 'off' && mayRun(this.node) && isEnrolled(this.node);
-    if (!isMember || supervisor.process !== 'running') return null;
-    // Only an unsealed engine answers this.
-    return await engine
-      .get()
-      .leader(briefly(this.node))
-      .catch(() => null);
+    return isMember ? await ownLeader(this.node) : null;
   }
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { httpText } from '../../lib/http.js';
-import { type Followed, followed, hasSecondary, listenerOf, nodeAt, reasonOf } from '../../protocol/index.js';
+import { type Followed, followed, hasSecondary, listenerOf, nodeAt } from '../../protocol/index.js';
 import { DurableDocument } from '../durable-document.js';
 import { followAdmission } from '../entry/virtual-ip.js';
-import { briefly, isEnrolled, type Node } from '../node.js';
+import { briefly, isEnrolled, keepPolling, type Node, ownLeader } from '../node.js';
 import { OtherMembers } from './members.js';
 
 const POLL_MS = 1_000;
@@ -77,14 +77,6 @@ async function takeoversAt(address: string, ca: Buffer, above: number): Promise<
   return answer.parse(JSON.parse(text)).takeovers;
 }
 
-async function ownLeader(node: Node) {
-  if (node.supervisor.process !== 'running') return null;
-  return await node.engine
-    .get()
-    .leader(briefly(node))
-    .catch(() => null);
-}
-
 /** Notes how far the leader's log goes. After a failover, that tells how much of it never arrived. */
 class LeaderNotes {
   readonly #members: OtherMembers;
@@ -121,10 +113,6 @@ class LeaderNotes {
 export function keepWatchingSites(node: Node): void {
   const notes = new LeaderNotes(node);
   for (const work of [() => notes.poll(), () => haltIfSuperseded(node)]) {
-    const poll = (): void =>
-      void work()
-        .catch((error: unknown) => node.log.warn({ reason: reasonOf(error) }, 'the other site could not be watched'))
-        .finally(() => setTimeout(poll, POLL_MS).unref());
-    poll();
+    keepPolling(node, POLL_MS, 'the other site could not be watched', work);
   }
 }
