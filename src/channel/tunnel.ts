@@ -3,12 +3,11 @@ import { once, setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { Client } from 'ssh2';
-import { endOfOutput } from '../lib/index.js';
+import { endOfOutput, promptly } from '../lib/index.js';
 import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
 import { type AgentChannel, AgentUnreachable, deadlineOf, exchangeOver } from './channel.js';
 import { throughAgent } from './relay.js';
 import { releasing } from './ssh/forwarded.js';
-import { within } from './ssh/within.js';
 
 /** sudo and Node.js start in a moment, and in many seconds on an emulated processor. */
 const START_MS = 60_000;
@@ -35,7 +34,7 @@ export class Tunnel {
 
   /** @param child runs the tunnel's program. @throws Error with its output when it ends before it greets */
   static async over(child: ChildProcessWithoutNullStreams): Promise<Tunnel> {
-    const greeted = within(AbortSignal.timeout(START_MS), greetingOf(child));
+    const greeted = promptly(AbortSignal.timeout(START_MS), () => greetingOf(child));
     greeted.catch(() => undefined);
     const client = new (await import('ssh2')).default.Client();
     const tunnel = new Tunnel(child, client);
@@ -44,10 +43,8 @@ export class Tunnel {
       await greeted;
       const sock = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', () => undefined);
       tunnel.#line = sock;
-      await within(
-        tunnel.#ended.signal,
-        once(client.connect({ sock, username: 'root', readyTimeout: START_MS }), 'ready'),
-      );
+      const ready = once(client.connect({ sock, username: 'root', readyTimeout: START_MS }), 'ready');
+      await promptly(tunnel.#ended.signal, () => ready);
     } catch (error) {
       child.kill();
       throw error;
@@ -74,7 +71,7 @@ export class Tunnel {
     });
     const release = this.#use();
     try {
-      return releasing(await within(signal, within(this.#ended.signal, opening)), release);
+      return releasing(await promptly(signal, () => promptly(this.#ended.signal, () => opening)), release);
     } catch (error) {
       release();
       opening.then((late) => late.resume().destroy()).catch(() => undefined);
@@ -113,7 +110,7 @@ export class Tunnel {
  * @throws Error with its output when it ends before it greets
  */
 export async function streamOver(child: ChildProcessWithoutNullStreams): Promise<Duplex> {
-  await within(AbortSignal.timeout(START_MS), greetingOf(child)).catch((error: Error) => {
+  await promptly(AbortSignal.timeout(START_MS), () => greetingOf(child)).catch((error: Error) => {
     child.kill();
     throw Object.assign(error, /Connection refused/.test(error.message) && { code: 'ECONNREFUSED' });
   });
@@ -164,7 +161,7 @@ export function tunnelChannel(tunnel: () => Promise<Tunnel>, socketPath: string)
     request: async (request) => {
       const signal = deadlineOf(request);
       try {
-        const stream = await (await within(signal, tunnel())).connect(socketPath, signal);
+        const stream = await (await promptly(signal, tunnel)).connect(socketPath, signal);
         return await exchangeOver(stream, request, signal);
       } catch (error) {
         request.signal?.throwIfAborted();

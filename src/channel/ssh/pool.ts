@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { hexSha256 } from '../../lib/index.js';
+import { hexSha256, promptly } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import {
   type AgentChannel,
@@ -13,7 +13,6 @@ import { throughAgent } from '../relay.js';
 import { releasing } from './forwarded.js';
 import { SshSession } from './session.js';
 import { nameOf, type SshTarget } from './target.js';
-import { within } from './within.js';
 
 /** For a tunnel, the login and the forwarded socket together. */
 const RELAY_MS = 25_000;
@@ -81,9 +80,9 @@ export class SshPool {
       this.#rest(target, shared);
     };
     try {
-      const session = await within(signal, shared.login);
+      const session = await promptly(signal, () => shared.login);
       session.setIdle(false);
-      return releasing(await within(signal, session.forward(socketPath)), release);
+      return releasing(await promptly(signal, () => session.forward(socketPath)), release);
     } catch (error) {
       this.#forget(target, shared);
       release();

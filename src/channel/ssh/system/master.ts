@@ -1,6 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { Serializer } from '../../../lib/index.js';
-import { within } from '../within.js';
+import { promptly, Serializer } from '../../../lib/index.js';
 import { cannotLogIn, type FailedLogin, isSlow, loginError } from './failure.js';
 import { logIn, mayPrompt, type Prompts } from './login.js';
 import type { Destination } from './options.js';
@@ -64,7 +63,7 @@ async function sharedLogin(to: Destination, options: LoginOptions): Promise<Fail
   pending.set(key, login);
   login.waiting += 1;
   try {
-    return await (signal ? within(signal, login.result) : login.result);
+    return await promptly(signal, () => login.result);
   } finally {
     login.waiting -= 1;
     if (login.waiting === 0) {
