@@ -1,11 +1,4 @@
-export {
-  createFileExclusively,
-  createPrivateFile,
-  removeDurably,
-  syncDirectory,
-  writeDurably,
-  writeFileAtomically,
-} from './atomic-file.js';
+export { createFileExclusively, syncDirectory, writeFileAtomically } from './atomic-file.js';
 export { isBindable } from './bindable.js';
 export { cacheDirectory, unusedEntries } from './cache-directory.js';
 export { type AccessToken, cachedToken } from './cached-token.js';

@@ -3,7 +3,6 @@ import type { Account } from './account.js';
 import type { AwsLocation } from './client-settings.js';
 import type { Ec2 } from './ec2.js';
 import type { Secrets, SecretsLocation } from './secrets.js';
-import type { SigningKeys } from './signing-keys.js';
 import type { ConnectEndpoint } from './tunnel.js';
 
 // The clients of the AWS SDK are large: each is loaded only when its service is first used.
@@ -20,10 +19,7 @@ export async function openSecrets(location: SecretsLocation): Promise<Secrets> {
 }
 
 /** KMS keys, named by alias, id or ARN. */
-export async function openSigningKeys(location: {
-  region: string;
-  endpoint?: string | undefined;
-}): Promise<SigningKeys> {
+export async function openSigningKeys(location: AwsLocation) {
   const { SdkSigningKeys } = await import('./sdk-signing-keys.js');
   return new SdkSigningKeys(location);
 }

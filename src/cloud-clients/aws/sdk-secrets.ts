@@ -45,7 +45,8 @@ export class SdkSecrets implements Secrets {
       } catch (error) {
         if (awsCodeOf(error) === 'ResourceExistsException') return undefined;
         // An earlier secret of this name is still being deleted.
-        if (awsCodeOf(error) !== 'InvalidRequestException' || performance.now() > end) throw this.#failed(name, error);
+        if (awsCodeOf(error) !== 'InvalidRequestException' || performance.now() > end)
+          throw awsFailure(name, this.location.region, error);
         await wait(PAUSE_MS);
       }
     }
@@ -80,7 +81,6 @@ export class SdkSecrets implements Secrets {
     const gone = ['ResourceNotFoundException', 'InvalidRequestException'];
     await this.#call(`remove ${name}`, gone, async () => {
       await this.#client.send(new DeleteSecretCommand({ SecretId: name, ForceDeleteWithoutRecovery: true }));
-      return undefined;
     });
   }
 
@@ -91,7 +91,6 @@ export class SdkSecrets implements Secrets {
       for await (const { SecretList = [] } of paginateListSecrets({ client: this.#client }, query)) {
         found.push(...SecretList.flatMap(({ Name = '', DeletedDate }) => (DeletedDate ? [] : [Name])));
       }
-      return undefined;
     });
     return found.filter((name) => name.startsWith(prefix));
   }
@@ -102,11 +101,7 @@ export class SdkSecrets implements Secrets {
       return await work();
     } catch (error) {
       if (none.includes(awsCodeOf(error) ?? '')) return undefined;
-      throw this.#failed(action, error);
+      throw awsFailure(action, this.location.region, error);
     }
-  }
-
-  #failed(action: string, error: unknown): Error {
-    return awsFailure(action, this.location.region, error);
   }
 }

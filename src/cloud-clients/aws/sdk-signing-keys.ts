@@ -2,18 +2,19 @@ import { createHash } from 'node:crypto';
 import { GetPublicKeyCommand, KMSClient, SignCommand } from '@aws-sdk/client-kms';
 import { awsFailure } from './aws-error.js';
 import { type AwsLocation, clientSettings } from './client-settings.js';
-import type { SigningKeys } from './signing-keys.js';
 
 /** KMS hashes messages of up to this many bytes itself. A certificate with many names is longer. */
 const LONGEST_MESSAGE = 4096;
 
-export class SdkSigningKeys implements SigningKeys {
+/** Signing keys that never leave KMS. Methods throw QuorateError `QRT-AWS`. */
+export class SdkSigningKeys {
   readonly #client: KMSClient;
 
   constructor(private readonly location: AwsLocation) {
     this.#client = new KMSClient(clientSettings(location));
   }
 
+  /** The public half of an existing key, as SubjectPublicKeyInfo in DER. */
   async publicKey(name: string): Promise<Uint8Array> {
     return await this.#call(`read the public key of ${name}`, async () => {
       const { PublicKey } = await this.#client.send(new GetPublicKeyCommand({ KeyId: name }));
@@ -22,6 +23,7 @@ export class SdkSigningKeys implements SigningKeys {
     });
   }
 
+  /** ECDSA over the SHA-256 of these bytes, in DER. */
   async sign(name: string, bytes: Uint8Array): Promise<Uint8Array> {
     const message =
       bytes.length > LONGEST_MESSAGE

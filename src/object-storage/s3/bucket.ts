@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { ListObjectVersionsCommandOutput, PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
+import { mapLimited } from '../../lib/map-limited.js';
 import type { Bucket, Condition, Credentials, ObjectVersion, Refusal, S3Config, UploadedFile } from '../bucket.js';
 import { encryptionOf, openS3, rejectsEncryption, statusOf } from './client.js';
 
@@ -115,12 +116,9 @@ export class S3Bucket implements Bucket {
     for await (const page of this.#pagesOfVersions(Prefix)) {
       const listed = [...(page.Versions ?? []), ...(page.DeleteMarkers ?? [])];
       const versions = listed.filter(({ Key = '', IsLatest }) => isChosen({ key: Key, isEarlier: IsLatest === false }));
-      for (let next = 0; next < versions.length; next += DELETIONS_AT_ONCE) {
-        const some = versions.slice(next, next + DELETIONS_AT_ONCE);
-        await Promise.all(
-          some.map(({ Key, VersionId }) => client.send(new DeleteObjectCommand({ Bucket, Key, VersionId }))),
-        );
-      }
+      const remove = ({ Key, VersionId }: (typeof versions)[number]) =>
+        client.send(new DeleteObjectCommand({ Bucket, Key, VersionId }));
+      await mapLimited(versions, remove, DELETIONS_AT_ONCE);
     }
   }
 

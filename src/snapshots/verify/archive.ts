@@ -189,11 +189,7 @@ function sharesOf(scan: StorageScan, seal: ReturnType<typeof read>): ReturnType<
 }
 
 function read(scan: StorageScan, key: string): z.infer<typeof document> | null {
-  try {
-    return document.parse(JSON.parse(scan.get(key)?.toString('utf8') ?? ''));
-  } catch {
-    return null;
-  }
+  return document.safeParse(tryParseJson(scan.get(key)?.toString('utf8') ?? '')).data ?? null;
 }
 
 /** Of larger entries only the beginning is looked at, with the name. */
