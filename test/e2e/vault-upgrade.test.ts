@@ -115,7 +115,7 @@ describe('the approved upgrade', () => {
       expect(back.nodes.map(({ version }) => version)).toEqual(['1.19.0', '1.19.0', '1.19.0']);
       for (const { address } of back.nodes) {
         const admin = await access.admin(address);
-        expect((await admin.system.versionHistory()).map(({ version }) => version)).toEqual(['1.19.0']);
+        expect(await admin.system.versionHistory()).toEqual(['1.19.0']);
         const kv = admin.kv2(MOUNT);
         expect((await kv.get('before the upgrade'))?.data).toEqual({ value: 'is kept' });
         expect(await kv.get('since the upgrade').catch(() => null)).toBeNull();

@@ -151,7 +151,7 @@ export async function readMembership(active: EngineClient): Promise<Membership> 
       healthy: state?.servers[node_id]?.healthy ?? null,
     })),
     autopilot: autopilotSettings(configuration),
-    versionHistory: history.map(({ version }) => version),
+    versionHistory: history,
   };
 }
 

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { dataOf } from './answer.js';
-import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
 import type { Transport } from './transport.js';
 
@@ -21,19 +20,18 @@ export class AuditApi {
   constructor(private readonly transport: Transport) {}
 
   /** Devices by path. Each path ends with a slash. */
-  list(options?: CallOptions): Promise<Readonly<Record<string, AuditDevice>>> {
-    return this.transport.json({ method: 'GET', path: 'sys/audit' }, auditBody, options);
+  list(): Promise<Readonly<Record<string, AuditDevice>>> {
+    return this.transport.json({ method: 'GET', path: 'sys/audit' }, auditBody);
   }
 
   enable(
     path: string,
     body: { readonly type: string; readonly description?: string; readonly options: Readonly<Record<string, string>> },
-    options?: CallOptions,
   ): Promise<void> {
-    return this.transport.send({ method: 'PUT', path: `sys/audit/${enginePath(path)}`, body }, options);
+    return this.transport.send({ method: 'PUT', path: `sys/audit/${enginePath(path)}`, body });
   }
 
-  disable(path: string, options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'DELETE', path: `sys/audit/${enginePath(path)}` }, options);
+  disable(path: string): Promise<void> {
+    return this.transport.send({ method: 'DELETE', path: `sys/audit/${enginePath(path)}` });
   }
 }

@@ -3,19 +3,7 @@ import { dataOf, listOf } from './answer.js';
 import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
-const serverState = z.object({
-  id: z.string(),
-  name: z.string().optional(),
-  address: z.string(),
-  node_status: z.string(),
-  status: z.string(),
-  healthy: z.boolean(),
-  last_contact: z.string(),
-  last_term: z.number(),
-  last_index: z.number(),
-  stable_since: z.string(),
-  version: z.string().optional(),
-});
+const serverState = z.object({ healthy: z.boolean(), last_term: z.number() });
 
 const stateBody = dataOf(
   z.object({
@@ -23,7 +11,6 @@ const stateBody = dataOf(
     failure_tolerance: z.number(),
     leader: z.string(),
     voters: listOf(z.string()),
-    non_voters: listOf(z.string()),
     servers: z.record(z.string(), serverState),
   }),
 );

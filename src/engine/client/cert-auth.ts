@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { tryParseJson } from '../../lib/json.js';
-import { dataOf } from './answer.js';
+import { dataOf, listOf } from './answer.js';
 import { authOf, type TokenGrant } from './auth.js';
 import { MfaRequired } from './errors.js';
 import { orNull } from './listing.js';
@@ -8,10 +8,7 @@ import type { CallOptions } from './options.js';
 import { enginePath, segment } from './path.js';
 import type { Transport } from './transport.js';
 
-const names = z
-  .array(z.string())
-  .nullish()
-  .transform((list) => list ?? []);
+const names = listOf(z.string());
 
 const roleBody = dataOf(
   z.object({

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { dataOf } from './answer.js';
-import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
 const keyBody = dataOf(
@@ -19,12 +18,12 @@ export type EncryptionKey = z.infer<typeof keyBody>;
 export class EncryptionKeyApi {
   constructor(private readonly transport: Transport) {}
 
-  status(options?: CallOptions): Promise<EncryptionKey> {
-    return this.transport.json({ method: 'GET', path: 'sys/key-status' }, keyBody, options);
+  status(): Promise<EncryptionKey> {
+    return this.transport.json({ method: 'GET', path: 'sys/key-status' }, keyBody);
   }
 
   /** Makes the engine encrypt new data with a new key. */
-  rotate(options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'POST', path: 'sys/rotate' }, options);
+  rotate(): Promise<void> {
+    return this.transport.send({ method: 'POST', path: 'sys/rotate' });
   }
 }

@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import { AutopilotApi } from './autopilot.js';
 import type { EngineWire } from './connections.js';
 import { EncryptionKeyApi } from './encryption-key.js';
@@ -36,12 +35,6 @@ export class EngineClient extends NodeClient {
   /** Returns a client for a namespace, on the same connections. @param path from the root; empty for the root itself */
   inNamespace(path: string): EngineClient {
     return new EngineClient(this.transport.inNamespace(path));
-  }
-
-  /** Needs no token. */
-  async initialized(options?: CallOptions): Promise<boolean> {
-    const body = z.object({ initialized: z.boolean() });
-    return (await this.transport.json({ method: 'GET', path: 'sys/init' }, body, options)).initialized;
   }
 
   /** A key-value mount of version 2. */

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
 const attemptBody = z.object({
@@ -8,11 +7,10 @@ const attemptBody = z.object({
   progress: z.number(),
   required: z.number(),
   complete: z.boolean(),
-  /** Set once complete: the token XORed with the one-time password, or a PGP message. */
+  /** Set once complete: the token XORed with the one-time password. */
   encoded_token: z.string().default(''),
   /** One-time password; only in the answer to `start`. */
   otp: z.string().optional(),
-  otp_length: z.number().optional(),
 });
 export type RootAttempt = z.infer<typeof attemptBody>;
 
@@ -27,26 +25,21 @@ export class GenerateRootApi {
     this.root = `sys/generate-${kind}`;
   }
 
-  status(options?: CallOptions): Promise<RootAttempt> {
-    return this.transport.json({ method: 'GET', path: `${this.root}/attempt` }, attemptBody, options);
+  status(): Promise<RootAttempt> {
+    return this.transport.json({ method: 'GET', path: `${this.root}/attempt` }, attemptBody);
   }
 
-  /** With a PGP key (base64 of the binary key) the token is encrypted to it, otherwise with a one-time password. */
-  start(pgpKey?: string, options?: CallOptions): Promise<RootAttempt> {
-    const body = pgpKey === undefined ? {} : { pgp_key: pgpKey };
-    return this.transport.json({ method: 'PUT', path: `${this.root}/attempt`, body }, attemptBody, options);
+  /** The token is encrypted with a one-time password, which only this answer has. */
+  start(): Promise<RootAttempt> {
+    return this.transport.json({ method: 'PUT', path: `${this.root}/attempt`, body: {} }, attemptBody);
   }
 
-  update(key: string, nonce: string, options?: CallOptions): Promise<RootAttempt> {
-    return this.transport.json(
-      { method: 'PUT', path: `${this.root}/update`, body: { key, nonce } },
-      attemptBody,
-      options,
-    );
+  update(key: string, nonce: string): Promise<RootAttempt> {
+    return this.transport.json({ method: 'PUT', path: `${this.root}/update`, body: { key, nonce } }, attemptBody);
   }
 
-  cancel(options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'DELETE', path: `${this.root}/attempt` }, options);
+  cancel(): Promise<void> {
+    return this.transport.send({ method: 'DELETE', path: `${this.root}/attempt` });
   }
 }
 

@@ -56,26 +56,22 @@ export class Kv2Api {
   }
 
   /** Null if nothing was ever written there, or everything was removed. */
-  metadata(path: string, options?: CallOptions): Promise<KvMetadata | null> {
-    return orNull(this.transport.json({ method: 'GET', path: this.path('metadata', path) }, metadataBody, options));
+  metadata(path: string): Promise<KvMetadata | null> {
+    return orNull(this.transport.json({ method: 'GET', path: this.path('metadata', path) }, metadataBody));
   }
 
   /** Changes the settings of a secret. */
-  putMetadata(
-    path: string,
-    body: Partial<Omit<KvMetadata, 'current_version' | 'versions'>>,
-    options?: CallOptions,
-  ): Promise<void> {
-    return this.transport.send({ method: 'POST', path: this.path('metadata', path), body }, options);
+  putMetadata(path: string, body: Partial<Omit<KvMetadata, 'current_version' | 'versions'>>): Promise<void> {
+    return this.transport.send({ method: 'POST', path: this.path('metadata', path), body });
   }
 
-  list(path: string, options?: CallOptions): Promise<readonly string[]> {
-    return listKeys(this.transport, this.path('metadata', path), options);
+  list(path: string): Promise<readonly string[]> {
+    return listKeys(this.transport, this.path('metadata', path));
   }
 
   /** Removes a secret with all its versions. */
-  remove(path: string, options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'DELETE', path: this.path('metadata', path) }, options);
+  remove(path: string): Promise<void> {
+    return this.transport.send({ method: 'DELETE', path: this.path('metadata', path) });
   }
 
   private path(kind: 'data' | 'metadata', path: string): string {

@@ -5,19 +5,14 @@ import type { Transport } from './transport.js';
 
 /** The keys below a path. The engine answers 404 without a message for an empty directory, which gives an empty list. */
 export async function listKeys(transport: Transport, path: string, options?: CallOptions): Promise<string[]> {
-  try {
-    return await transport.json({ method: 'GET', path, query: { list: 'true' } }, keysOf, options);
-  } catch (error) {
-    if (isAbsence(error)) return [];
-    throw error;
-  }
+  return (await orNull(transport.json({ method: 'GET', path, query: { list: 'true' } }, keysOf, options))) ?? [];
 }
 
 /**
  * Whether an error means that nothing is there: a 404 without a message. With a message ("no handler for route") the
  * path is wrong.
  */
-export const isAbsence = (error: unknown): boolean =>
+const isAbsence = (error: unknown): boolean =>
   error instanceof EngineError && error.status === 404 && error.errors.length === 0;
 
 /** The value; null if the engine answers that nothing is there. */

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { listKeys, orNull } from './listing.js';
-import type { CallOptions } from './options.js';
 import { enginePath } from './path.js';
 import type { Transport } from './transport.js';
 
@@ -23,18 +22,18 @@ export class RawApi {
   constructor(private readonly transport: Transport) {}
 
   /** Names in a directory. An empty path is the root. */
-  list(dir: string, options?: CallOptions): Promise<readonly string[]> {
-    return listKeys(this.transport, `${rawPath(dir)}/`, options);
+  list(dir: string): Promise<readonly string[]> {
+    return listKeys(this.transport, `${rawPath(dir)}/`);
   }
 
   /** An entry as text; null if there is none. */
-  async read(path: string, options?: CallOptions): Promise<string | null> {
+  async read(path: string): Promise<string | null> {
     const request = { method: 'GET', path: rawPath(path) } as const;
-    return (await orNull(this.transport.json(request, entryBody, options)))?.data.value ?? null;
+    return (await orNull(this.transport.json(request, entryBody)))?.data.value ?? null;
   }
 
-  remove(path: string, options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'DELETE', path: rawPath(path) }, options);
+  remove(path: string): Promise<void> {
+    return this.transport.send({ method: 'DELETE', path: rawPath(path) });
   }
 }
 

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import type { ShareKind } from './init.js';
-import type { CallOptions } from './options.js';
 import type { Transport } from './transport.js';
 
 const statusBody = z.object({
@@ -11,7 +10,6 @@ const statusBody = z.object({
   n: z.number(),
   progress: z.number(),
   required: z.number(),
-  verification_required: z.boolean().default(false),
   /** Set while new shares wait for their verification. */
   verification_nonce: z.string().default(''),
 });
@@ -24,7 +22,6 @@ const updateBody = z.object({
   required: z.number().optional(),
   keys: z.array(z.string()).default([]),
   keys_base64: z.array(z.string()).default([]),
-  verification_required: z.boolean().default(false),
   verification_nonce: z.string().optional(),
 });
 
@@ -47,50 +44,39 @@ export class RekeyApi {
     this.root = kind === 'unseal' ? 'sys/rekey' : 'sys/rekey-recovery-key';
   }
 
-  status(options?: CallOptions): Promise<RekeyStatus> {
-    return this.transport.json({ method: 'GET', path: `${this.root}/init` }, statusBody, options);
+  status(): Promise<RekeyStatus> {
+    return this.transport.json({ method: 'GET', path: `${this.root}/init` }, statusBody);
   }
 
   /**
    * `pgp_keys` is base64 of binary keys, one per share; without them the shares are returned unencrypted. With
    * `require_verification` the old shares stay valid until the new ones are verified.
    */
-  start(
-    body: {
-      readonly secret_shares: number;
-      readonly secret_threshold: number;
-      readonly pgp_keys?: readonly string[];
-      readonly require_verification?: boolean;
-    },
-    options?: CallOptions,
-  ): Promise<RekeyStatus> {
-    return this.transport.json({ method: 'PUT', path: `${this.root}/init`, body }, statusBody, options);
+  start(body: {
+    readonly secret_shares: number;
+    readonly secret_threshold: number;
+    readonly pgp_keys?: readonly string[];
+    readonly require_verification?: boolean;
+  }): Promise<RekeyStatus> {
+    return this.transport.json({ method: 'PUT', path: `${this.root}/init`, body }, statusBody);
   }
 
-  update(key: string, nonce: string, options?: CallOptions): Promise<RekeyProgress> {
-    return this.transport.json(
-      { method: 'PUT', path: `${this.root}/update`, body: { key, nonce } },
-      updateBody,
-      options,
-    );
+  update(key: string, nonce: string): Promise<RekeyProgress> {
+    return this.transport.json({ method: 'PUT', path: `${this.root}/update`, body: { key, nonce } }, updateBody);
   }
 
   /** @throws EngineError when no new shares wait for their verification. */
-  verificationStatus(options?: CallOptions): Promise<RekeyVerification> {
-    return this.transport.json({ method: 'GET', path: `${this.root}/verify` }, verificationBody, options);
+  verificationStatus(): Promise<RekeyVerification> {
+    return this.transport.json({ method: 'GET', path: `${this.root}/verify` }, verificationBody);
   }
 
   /** Verifies one new share. */
-  verify(key: string, nonce: string, options?: CallOptions): Promise<RekeyProgress> {
-    return this.transport.json(
-      { method: 'PUT', path: `${this.root}/verify`, body: { key, nonce } },
-      updateBody,
-      options,
-    );
+  verify(key: string, nonce: string): Promise<RekeyProgress> {
+    return this.transport.json({ method: 'PUT', path: `${this.root}/verify`, body: { key, nonce } }, updateBody);
   }
 
   /** `nonce` is the one that `start` or `status` returned. */
-  cancel(nonce: string, options?: CallOptions): Promise<void> {
-    return this.transport.send({ method: 'DELETE', path: `${this.root}/init`, body: { nonce } }, options);
+  cancel(nonce: string): Promise<void> {
+    return this.transport.send({ method: 'DELETE', path: `${this.root}/init`, body: { nonce } });
   }
 }

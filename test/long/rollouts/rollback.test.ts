@@ -34,7 +34,7 @@ async function expectOldSetWhole(): Promise<void> {
   expect(voters.toSorted()).toEqual(before.nodes.map(({ id }) => id).toSorted());
   const leader = before.nodes.find(({ id }) => id === before.leader);
   const history = await (await access.admin(leader?.address ?? '')).system.versionHistory();
-  expect(history.map(({ version }) => version)).toEqual([ENGINE.older]);
+  expect(history).toEqual([ENGINE.older]);
   const targets = status.load_balancer?.targets.filter(({ state }) => state === 'healthy').map(({ id }) => id);
   expect(targets?.toSorted()).toEqual(voters.toSorted());
   const secret = await (await access.admin(await access.balancer())).kv2(MOUNT).get('kept');

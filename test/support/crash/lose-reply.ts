@@ -39,7 +39,8 @@ async function stopOnceInitialized(lab: Lab, id: string, agent: number): Promise
     const deadline = performance.now() + DEADLINE_MS;
     for (;;) {
       signal(agent, 'SIGSTOP');
-      if (await engine.initialized()) return;
+      const { text } = await engine.answer({ method: 'GET', path: 'sys/init' });
+      if (JSON.parse(text).initialized === true) return;
       if (performance.now() > deadline) throw new Error(`${id} was not initialized within ${DEADLINE_MS} ms`);
       signal(agent, 'SIGCONT');
       await delay(PULSE_MS);

@@ -30,7 +30,6 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
     });
     stranger = engine.client;
     expect(await stranger.health()).toMatchObject({ code: 501, body: { initialized: false } });
-    expect(await stranger.initialized()).toBe(false);
     expect(await stranger.sealStatus()).toMatchObject({ type: 'shamir', initialized: false, sealed: true, n: 0 });
     keys = await stranger.init({ kind: 'unseal', shares: 3, threshold: 2, protection: 'plaintext' });
     expect((await stranger.health()).code).toBe(503);
@@ -225,7 +224,7 @@ describe.runIf(HAS_VAULT)('EngineClient with a real single node', () => {
 
   test("the version history contains the leader's version, and the engine has metrics", async () => {
     const { body } = await stranger.health();
-    expect((await root.system.versionHistory()).map(({ version }) => version)).toEqual([body?.version]);
+    expect(await root.system.versionHistory()).toEqual([body?.version]);
     expect(await root.metrics()).toContain('vault_core_unsealed');
   });
 

@@ -31,7 +31,7 @@ describe('the membership', () => {
     ({
       raft: { configuration: async () => [server('a', true), server('b', false)] },
       autopilot: { state, configuration: async () => autopilot },
-      system: { versionHistory: async () => [{ version: '1.19.0' }, { version: '1.21.1' }] },
+      system: { versionHistory: async () => ['1.19.0', '1.21.1'] },
     }) as unknown as EngineClient;
 
   it('has servers with autopilot’s verdict on their health, settings in seconds, and versions from the oldest on', async () => {
