@@ -11,7 +11,6 @@ export interface ClientIdentity {
 
 interface Session {
   readonly client: EngineClient;
-  readonly token: string;
   readonly expires: number;
   readonly identityPolicies: readonly string[];
 }
@@ -67,7 +66,6 @@ export class Logins {
     const expires = Date.now() + grant.lease_duration * 1000;
     const session = {
       client: client.withToken(grant.client_token),
-      token: grant.client_token,
       expires,
       identityPolicies: grant.identity_policies ?? [],
     };

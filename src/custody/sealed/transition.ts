@@ -82,15 +82,7 @@ function keep(cluster: string, entry: SealedEntry | undefined, reply: InitReply,
 function confirm(cluster: string, entry: SealedEntry | undefined, cluster_id: string, now: string): SealedEntry {
   if (entry?.state === 'confirmed' && entry.cluster_id === cluster_id) return entry;
   if (entry?.state !== 'reply') throw misfit(cluster, entry, `the confirmation of cluster ${cluster_id}`);
-  const confirmed: EntryIn<'confirmed'> = {
-    ...entry,
-    state: 'confirmed',
-    cluster_id,
-    confirmed: now,
-    root_revoked: null,
-    ...NOT_REKEYED,
-  };
-  return confirmed;
+  return { ...entry, state: 'confirmed', cluster_id, confirmed: now, root_revoked: null, ...NOT_REKEYED };
 }
 
 /** Takes over another cluster's keys if there is no entry, or only an archived one. */

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import { certificatesIn } from '../../schema/index.js';
 import { roomBelow, type SignCa, type VouchedAuthority, vouched } from './issued-chain.js';
 import {
   type AuthorityKind,
@@ -87,11 +88,7 @@ async function certify(
 
 /** Whether the certificates that this CA signs may belong to CAs. */
 export async function mayHaveIssuers({ certificate, chain, anchor }: AuthorityCertificate): Promise<boolean> {
-  return (await roomBelow(pemsIn(`${certificate}${chain}${anchor ?? ''}`))) > 0;
-}
-
-function pemsIn(text: string): string[] {
-  return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return (await roomBelow(certificatesIn(`${certificate}${chain}${anchor ?? ''}`).map(String))) > 0;
 }
 
 /** Certificates that are delivered with each certificate that this CA signs. */

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type LockHolder, withFileLock } from '../../lib/index.js';
 import { type EngineRelease, QuorateError } from '../../schema/index.js';
-import { cacheKey, engineCacheDir } from './cache/cache-dir.js';
+import { type CachedEngine, cacheKey, engineCacheDir } from './cache/cache-dir.js';
 import { findCached } from './cache/find-cached.js';
 import { removeDrafts } from './cache/publish.js';
 import { isUndelivered, orDiskFull } from './failures.js';
@@ -10,7 +10,7 @@ import { knownEnginesDir } from './lock/engines-dir.js';
 import type { LockEntry } from './lock/lock-file.js';
 import { resolveEngine } from './lock/resolve.js';
 import type { AcquiredEngine, AcquireOptions } from './options.js';
-import { type CachedEngine, fromSources } from './sources/from-sources.js';
+import { fromSources } from './sources/from-sources.js';
 import type { SourceContext } from './sources/source.js';
 
 /**

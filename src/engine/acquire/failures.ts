@@ -1,4 +1,4 @@
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 
 /** A source cannot deliver, for a harmless reason such as a missing network: the next source is tried. */
 export class SourceUnavailable extends Error {
@@ -35,7 +35,7 @@ export function checksumMismatch(what: string, expected: string, received: strin
 
 /** Replaces an error that says that the disk is full by `QRT-DISK-FULL`. Returns any other error unchanged. */
 export function orDiskFull(error: unknown, dir: string): unknown {
-  if (!isDiskFull(error)) return error;
+  if (!hasCode(error, 'ENOSPC', 'EDQUOT')) return error;
   return new QuorateError('QRT-DISK-FULL', `no space is left for an engine in ${dir}: ${reasonOf(error)}`, MAKE_ROOM, {
     cause: error,
   });
@@ -46,8 +46,3 @@ export const MAKE_ROOM =
 
 /** How go and the kernel report a full disk or quota. */
 export const SAYS_DISK_FULL = /no space left on device|disk quota exceeded/i;
-
-function isDiskFull(error: unknown): boolean {
-  if (typeof error !== 'object' || error === null || !('code' in error)) return false;
-  return error.code === 'ENOSPC' || error.code === 'EDQUOT';
-}

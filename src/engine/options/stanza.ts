@@ -1,6 +1,7 @@
 // The engine's configuration as data: read from HCL or JSON, and written as HCL. What users wrote is never copied into
 // a node's file, so the engine reads exactly what was checked.
 import * as z from 'zod';
+import { tryParseJson } from '../../lib/json.js';
 import { type HclItem, parseHcl } from '../hcl.js';
 import { hclString } from '../stanzas.js';
 
@@ -21,17 +22,11 @@ const stanza: z.ZodType<Stanza> = z.lazy(() => z.record(z.string(), z.union([pla
 /** @throws Error with the location of the mistake. It quotes no value, because that might be a secret. */
 export function readStanza(text: string): Stanza {
   if (!text.trimStart().startsWith('{')) return stanzaOf(parseHcl(text, true), []);
-  const { data } = stanza.safeParse(jsonOf(text));
+  const json = tryParseJson(text);
+  if (json === undefined) throw new Error('expected JSON, because it begins with {');
+  const { data } = stanza.safeParse(json);
   if (data) return data;
   throw new Error('expected objects of texts, numbers, booleans and lists of those');
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new Error('expected JSON, because it begins with {');
-  }
 }
 
 function stanzaOf(items: readonly HclItem[], above: readonly string[]): Stanza {

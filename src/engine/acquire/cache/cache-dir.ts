@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { cacheDirectory } from '../../../lib/index.js';
 import type { Artefact, LockEntry } from '../lock/lock-file.js';
+import type { AcquiredEngine } from '../options.js';
 import { programName } from '../release.js';
 
 /** `quorate/engines` in the user's cache directory. */
@@ -10,6 +11,9 @@ export function engineCacheDir(env: NodeJS.ProcessEnv = process.env): string {
 
 /** Name of a release in the cache. */
 export const cacheKey = ({ name, version, platform }: LockEntry): string => `${name}-${version}-${platform}`;
+
+/** An engine in the cache. */
+export type CachedEngine = AcquiredEngine & { readonly source: Artefact['source'] };
 
 /** Paths of one artifact in the cache. */
 export interface CachePaths {

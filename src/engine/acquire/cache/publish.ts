@@ -3,9 +3,8 @@ import { join } from 'node:path';
 import { sha256Of, terminate } from '../../../lib/index.js';
 import { checksumMismatch } from '../failures.js';
 import { type Artefact, type LockEntry, programSum } from '../lock/lock-file.js';
-import type { AcquiredEngine } from '../options.js';
 import { releaseName } from '../release.js';
-import { type CachePaths, cacheKey, cachePaths, pathsIn } from './cache-dir.js';
+import { type CachedEngine, type CachePaths, cacheKey, cachePaths, pathsIn } from './cache-dir.js';
 import { writeStamp } from './stamp.js';
 
 /** File with the pid of a running build. If this process is killed, a later one uses it to end the build. */
@@ -20,7 +19,7 @@ export async function publish(
   entry: LockEntry,
   artefact: Artefact,
   fill: (draft: CachePaths) => Promise<void>,
-): Promise<AcquiredEngine & { readonly source: Artefact['source'] }> {
+): Promise<CachedEngine> {
   const final = cachePaths(cacheDir, entry, artefact.source);
   const draft = pathsIn(await mkdtemp(join(cacheDir, draftPrefix(entry))), entry);
   try {

@@ -21,10 +21,9 @@ const engineStamp = z.object({
 export type EngineStamp = z.infer<typeof engineStamp>;
 
 /** Writes the stamp of a program that was just verified. */
-export async function writeStamp(paths: CachePaths, artefact: Artefact, sha256: string): Promise<EngineStamp> {
-  const stamp = { schema: 1 as const, artefact: artefact.sha256, sha256, ...(await statsOf(paths.program)) };
+export async function writeStamp(paths: CachePaths, artefact: Artefact, sha256: string): Promise<void> {
+  const stamp: EngineStamp = { schema: 1, artefact: artefact.sha256, sha256, ...(await statsOf(paths.program)) };
   await writeFileAtomically(paths.stamp, `${JSON.stringify(stamp)}\n`, { mode: 0o644 });
-  return stamp;
 }
 
 /** The stamp, if it belongs to this artifact; null if the place has no usable program. */

@@ -2,12 +2,11 @@ import { constants } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { sha256Of } from '../../../lib/index.js';
 import { QuorateError } from '../../../schema/index.js';
-import type { CachePaths } from '../cache/cache-dir.js';
+import type { CachedEngine, CachePaths } from '../cache/cache-dir.js';
 import { publish } from '../cache/publish.js';
 import { orDiskFull, SourceUnavailable } from '../failures.js';
 import { type Artefact, programSum } from '../lock/lock-file.js';
 import { isBinaryTrusted } from '../lock/resolve.js';
-import type { AcquiredEngine } from '../options.js';
 import type { EngineSource } from '../progress.js';
 import { programName, releaseName } from '../release.js';
 import { fromConda } from './conda.js';
@@ -16,9 +15,6 @@ import { fromGoModule } from './go-module.js';
 import type { SourceContext } from './source.js';
 import { fromVendor } from './vendor.js';
 import { fromWheel } from './wheel.js';
-
-/** An engine in the cache. */
-export type CachedEngine = AcquiredEngine & { readonly source: Artefact['source'] };
 
 /**
  * Tries the lock's artifacts in order, then PATH. @throws QuorateError with the reasons of all, when none is available
