@@ -6,15 +6,10 @@ export {
 } from './acknowledge/file.js';
 export { reliedOnBy } from './acknowledge/mark.js';
 export type { ReviewEdits } from './acknowledge/review-edits.js';
-export {
-  followsPullRequest,
-  githubContext,
-  gitlabContext,
-  postApplyResult,
-  postReview,
-  setOutputs,
-  targetOfJob,
-} from './deliver/github/index.js';
+export { postApplyResult } from './deliver/github/apply-result.js';
+export { followsPullRequest, githubContext, gitlabContext, targetOfJob } from './deliver/github/context.js';
+export { postReview } from './deliver/github/post.js';
+export { setOutputs } from './deliver/github/step-summary.js';
 export { REVIEW_FILE, writeArtifact, writeReport } from './deliver/report.js';
 export { refusalOf } from './fingerprint/refusal.js';
 export { type PlanMask, planMaskOf } from './mask/plan-mask.js';

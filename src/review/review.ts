@@ -20,6 +20,7 @@ import { isRefused, judgeFailure, type PlanError } from './verdict/failed-plan.j
 import { headlineOf } from './verdict/headline.js';
 import { judge, WEIGHT } from './verdict/index.js';
 import type { Offline } from './verdict/offline.js';
+import { Surroundings } from './verdict/security/surroundings.js';
 
 /** What a review takes into account besides the plan. */
 export interface ReviewOptions {
@@ -64,6 +65,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const masker = maskerOf(plan);
   const reviewed = (plan.resource_changes ?? []).map((raw) => reviewedChange(raw, masker));
   const items = reviewed.filter(isShown).sort((a, b) => byRank(a.change, b.change));
+  const around = new Surroundings(plan, items);
   const drift = driftOf(plan, masker);
   const fleets = fleetsOf(plan);
   const checks = checksOf(plan, masker);
@@ -72,7 +74,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const outputs = outputsOf(plan, masker);
   const { configurations, refreshed, offline } = options;
   const verdicts = judge(
-    { plan, items, fleets, checks, deferred, actions, configurations, refreshed, offline },
+    { plan, items, around, fleets, checks, deferred, actions, configurations, refreshed, offline },
     masker,
   );
   const judged = plan.errored === true ? judgeFailure(verdicts, options.errors ?? [], masker) : verdicts;
@@ -81,7 +83,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const ofEdits = options.reviewEdits ? reviewEditFindings(options.reviewEdits, masker).map(findingOf) : [];
   const all = [...judged.findings, ...ofEdits].sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]);
   const findings = acknowledge(all, options.acknowledgements ?? [], environment, now, masker);
-  const named = described(plan, items, masker);
+  const named = (item: Reviewed) => described(item, around, masker);
   const changes = items.map(named);
   const driftMoves = drift.relevant.filter(({ change }) => change.kind === 'move').length;
   const inItems = countChanges(items);
@@ -108,7 +110,7 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   };
   return {
     schema: REVIEW_SCHEMA,
-    environment: environment === null ? null : masker.text(environment),
+    environment: masker.optional(environment),
     plan: {
       ...originOf(plan, masker),
       refreshed: findings.some(({ code }) => code === 'QRV-PLAN-STALE') ? false : (refreshed ?? null),
@@ -157,7 +159,7 @@ function countChanges(items: readonly Reviewed[]): ChangeCounts {
 function originOf(plan: PlanDocument, masker: Masker): Omit<Review['plan'], 'refreshed'> {
   return {
     tool: toolOf(plan),
-    tool_version: plan.terraform_version == null ? null : masker.text(plan.terraform_version),
+    tool_version: masker.optional(plan.terraform_version),
     applyable: plan.applyable ?? null,
     complete: plan.complete ?? null,
     errored: plan.errored === true,

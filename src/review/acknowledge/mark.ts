@@ -21,7 +21,7 @@ export function acknowledge(
   const marked = findings.map((finding): Finding => {
     const entry = valid.find((one) => matches(one, finding));
     if (entry === undefined) return finding;
-    const by = entry.by === undefined ? null : masker.text(entry.by);
+    const by = masker.optional(entry.by);
     return { ...finding, acknowledged: { reason: masker.text(entry.reason), by, expires: entry.expires } };
   });
   const open = marked.filter(({ acknowledged }) => acknowledged === null);

@@ -31,40 +31,27 @@ const NOTHING: AttributeChanges = {
 /** Turns one change of the plan into the model. */
 export function reviewedChange(raw: ResourceChange, masker: Masker): Reviewed {
   const kind = kindOf(raw);
-  const compared = kind === 'no-op' || kind === 'move' ? NOTHING : attributeChanges(raw.type, raw.change, masker);
+  const { paths, meanings, ...compared } =
+    kind === 'no-op' || kind === 'move' ? NOTHING : attributeChanges(raw.type, raw.change, masker);
   const change: Change = {
     address: masker.text(raw.address),
     mode: raw.mode === 'data' ? 'data' : 'managed',
     type: masker.text(raw.type),
-    provider: optional(raw.provider_name, masker),
-    module: optional(raw.module_address, masker),
+    provider: masker.optional(raw.provider_name),
+    module: masker.optional(raw.module_address),
     kind,
     order: orderOf(raw),
     reason: reasonOfChange(raw, masker),
     replace_paths: replacePaths(raw, masker),
-    previous_address: raw.previous_address === raw.address ? null : optional(raw.previous_address, masker),
-    deposed: optional(raw.deposed, masker),
+    previous_address: raw.previous_address === raw.address ? null : masker.optional(raw.previous_address),
+    deposed: masker.optional(raw.deposed),
     importing: importOf(raw, masker),
     generated_configuration: typeof raw.change.generated_config === 'string',
     protected:
       holdingIn(raw.type, raw.change.before ?? raw.change.after) !== null || refusesDeletion(raw.change.before),
-    attributes: compared.attributes,
-    unchanged: compared.unchanged,
-    omitted: compared.omitted,
-    ...(compared.omitted_unchanged === undefined ? {} : { omitted_unchanged: compared.omitted_unchanged }),
-    omitted_digest: compared.omitted_digest,
+    ...compared,
   };
-  return {
-    raw,
-    after: filled(raw.change.after, raw.change.after_unknown),
-    change,
-    paths: compared.paths,
-    meanings: compared.meanings,
-  };
-}
-
-function optional(text: string | null | undefined, masker: Masker): SafeText | null {
-  return text === null || text === undefined ? null : masker.text(text);
+  return { raw, after: filled(raw.change.after, raw.change.after_unknown), change, paths, meanings };
 }
 
 function importOf({ change: { importing } }: ResourceChange, masker: Masker): SafeText | null {

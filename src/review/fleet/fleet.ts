@@ -1,5 +1,5 @@
-import type { PlanDocument, ResourceChange } from '../plan/format.js';
-import { field, listField, stringField } from '../value/json.js';
+import { type PlanDocument, type ResourceChange, resourcesIn } from '../plan/format.js';
+import { field, stringField } from '../value/json.js';
 import { type FleetCluster, fleetCluster } from './cluster.js';
 import { type FleetItem, fleetItem } from './item.js';
 import { type FleetMachine, fleetMachine, isMachine } from './machine.js';
@@ -57,16 +57,9 @@ const INTERESTING = /^quorate_|^aws_(?:instance|lb|alb)|^azurerm_linux_virtual_m
 function resourcesOutside(plan: PlanDocument): ResourceChange[] {
   const listed = new Set((plan.resource_changes ?? []).map(({ address }) => address));
   for (const { previous_address } of plan.resource_changes ?? []) if (previous_address) listed.add(previous_address);
-  const found: ResourceChange[] = [];
-  const walk = (module: unknown): void => {
-    for (const resource of listField(module, 'resources')) {
-      const change = unchanged(resource);
-      if (change !== undefined && INTERESTING.test(change.type) && !listed.has(change.address)) found.push(change);
-    }
-    for (const child of listField(module, 'child_modules')) walk(child);
-  };
-  walk(field(field(plan.prior_state, 'values'), 'root_module'));
-  return found;
+  return resourcesIn(field(plan.prior_state, 'values'))
+    .flatMap((resource) => unchanged(resource) ?? [])
+    .filter(({ type, address }) => INTERESTING.test(type) && !listed.has(address));
 }
 
 function unchanged(resource: unknown): ResourceChange | undefined {

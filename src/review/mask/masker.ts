@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { MASKED, maskShapes, visible } from '../../schema/index.js';
 import { maskAssignments, withKeyDigests } from './assignments.js';
-import type { SafeText } from './safe-text.js';
+import { listed, type SafeText } from './safe-text.js';
 
 const PLAN_TIME = '(time of the plan)';
 const CACHED_LENGTH = 80;
@@ -44,6 +44,17 @@ export class Masker {
     const masked = this.#mask(text);
     if (this.#cache.size < CACHED_ENTRIES) this.#cache.set(text, masked);
     return masked;
+  }
+
+  /** The same for a text that may be missing. */
+  optional(text: string | null | undefined): SafeText | null {
+    return text === null || text === undefined ? null : this.text(text);
+  }
+
+  /** Masks texts, and lists the first few. */
+  list(texts: Iterable<string>, limit?: number): SafeText {
+    const masked = [...texts].map((text) => this.text(text));
+    return listed(masked, limit);
   }
 
   /** Masks a whole value that is text or a number. */

@@ -31,7 +31,7 @@ export function grantText(
 export function locationOf(
   raw: ResourceChange,
   values: unknown,
-  { where, within = {} }: Grant,
+  { where, within }: Grant,
   around: Surroundings,
   masker: Masker,
 ): SafeText | undefined {

@@ -2,15 +2,15 @@ import type { Holding } from '../changes/holdings.js';
 import { holdingIn, refusesDeletion } from '../changes/protection.js';
 import type { Reviewed } from '../changes/resource-change.js';
 import type { Masker } from '../mask/masker.js';
-import { joined, listed, type SafeText, say } from '../mask/safe-text.js';
+import { listed, type SafeText, say } from '../mask/safe-text.js';
 import type { Change } from '../model.js';
-import type { PlanDocument, ResourceChange } from '../plan/format.js';
+import type { ResourceChange } from '../plan/format.js';
 import { grantOf } from '../semantic/iam/grants.js';
 import { describeRule } from '../semantic/network/rule.js';
 import { ownersOf, rulesOfResource } from '../semantic/network/rules-of.js';
-import { isRecord, listField, stringField } from '../value/json.js';
+import { field, isRecord, listField, stringField } from '../value/json.js';
 import { type Mark, markOf } from '../value/marks.js';
-import { Surroundings } from '../verdict/security/surroundings.js';
+import type { Surroundings } from '../verdict/security/surroundings.js';
 import { grantText } from './grant.js';
 
 const HOLDS: Readonly<Partial<Record<Holding, SafeText>>> = {
@@ -39,38 +39,27 @@ const READABLE_ID = /^[a-z]{1,12}-[0-9a-f]{8,17}$/;
 
 const LONGEST = 100;
 
-/** Adds to changes what their objects are, and what is at stake when they are destroyed. */
-export function described(plan: PlanDocument, items: readonly Reviewed[], masker: Masker): (item: Reviewed) => Change {
-  let known: Surroundings | undefined;
-  const around = () => {
-    known ??= new Surroundings(plan, items);
-    return known;
-  };
-  return ({ raw, change }) => {
-    const subject = subjectOf(raw, around, masker) ?? (isNameless(change) ? settingsOf(change) : undefined);
-    const isLost = change.protected && (change.kind === 'delete' || change.kind === 'replace');
-    return { ...change, ...(subject && { subject }), ...(isLost && { stake: stakeOf(raw) }) };
-  };
+/** Adds to a change what its object is, and what is at stake when it is destroyed. */
+export function described({ raw, change }: Reviewed, around: Surroundings, masker: Masker): Change {
+  const subject = subjectOf(raw, around, masker) ?? (isNameless(change) ? settingsOf(change) : undefined);
+  const isLost = change.protected && (change.kind === 'delete' || change.kind === 'replace');
+  return { ...change, ...(subject && { subject }), ...(isLost && { stake: stakeOf(raw) }) };
 }
 
 /**
  * What the object of a change is, in a few words: its name, group and region, who gets which role on what, or what a
  * firewall rule lets through. Undefined when its address says as much.
  */
-function subjectOf(raw: ResourceChange, around: () => Surroundings, masker: Masker): SafeText | undefined {
+function subjectOf(raw: ResourceChange, around: Surroundings, masker: Masker): SafeText | undefined {
   // Of our own, environment, slot and role are in the address, and the quorum verdict says the rest.
   if (raw.type.startsWith('quorate_')) return undefined;
   const { before, after, before_sensitive, after_sensitive } = raw.change;
   const values = isRecord(after) ? after : before;
   const grant = grantOf(raw.type);
-  const given = grant === undefined ? undefined : grantText(raw, grant, around(), masker);
+  const given = grant === undefined ? undefined : grantText(raw, grant, around, masker);
   if (given !== undefined) return given;
   const rules = ownersOf(raw.type).length === 0 ? [] : rulesOfResource(raw.type, values);
-  if (rules.length > 0)
-    return listed(
-      rules.map((rule) => masker.text(describeRule(rule))),
-      2,
-    );
+  if (rules.length > 0) return masker.list(rules.map(describeRule), 2);
   const locations = locationsIn(values, isRecord(after) ? after_sensitive : before_sensitive);
   const text = (names: readonly string[]) =>
     names.map((name) => textIn(locations, name)).find((one) => one !== undefined);
@@ -82,10 +71,7 @@ function subjectOf(raw: ResourceChange, around: () => Surroundings, masker: Mask
   );
   const isReported = raw.address.includes(name);
   if (where.length === 0) return isReported ? undefined : masker.text(name);
-  const location = joined(
-    where.map((one) => masker.text(one)),
-    ', ',
-  );
+  const location = masker.list(where);
   return isReported ? say`in ${location}` : say`${masker.text(name)} in ${location}`;
 }
 
@@ -111,11 +97,10 @@ function settingsOf({ attributes }: Change): SafeText | undefined {
 
 /** Where an object can have its name: its attributes, the tags of AWS, the metadata of Kubernetes. */
 function locationsIn(values: unknown, marks: Mark): { readonly values: unknown; readonly marks: Mark }[] {
-  const of = (value: unknown, key: string) => (isRecord(value) ? value[key] : undefined);
   const [metadata] = listField(values, 'metadata');
   return [
     { values, marks },
-    { values: of(values, 'tags'), marks: markOf(marks, 'tags') },
+    { values: field(values, 'tags'), marks: markOf(marks, 'tags') },
     { values: metadata, marks: markOf(markOf(marks, 'metadata'), 0) },
   ];
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isRecord, type JsonRecord } from '../value/json.js';
+import { field, isRecord, type JsonRecord, listField } from '../value/json.js';
 
 /** One step of a path as the plan writes it: attribute name, map key or list index. */
 const pathStep = z.union([z.string(), z.number()]);
@@ -124,4 +124,13 @@ export type PlanDocument = z.infer<typeof planDocument>;
 /** True for a plan made with `-refresh-only`: its apply only writes to the state what changed outside of Terraform. */
 export function isRefreshOnly({ resource_changes, resource_drift }: PlanDocument): boolean {
   return (resource_changes ?? []).length === 0 && (resource_drift ?? []).length > 0;
+}
+
+/** The objects of all modules in the planned values, or in the `values` of the prior state. */
+export function resourcesIn(values: unknown): unknown[] {
+  const below = (module: unknown): unknown[] => [
+    ...listField(module, 'resources'),
+    ...listField(module, 'child_modules').flatMap(below),
+  ];
+  return below(field(values, 'root_module'));
 }

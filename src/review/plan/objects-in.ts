@@ -1,4 +1,5 @@
-import { endOfString, parseExact } from '../value/exact.js';
+import { parseEmbedded } from '../value/embedded.js';
+import { endOfString } from '../value/exact.js';
 import { isRecord, type JsonRecord } from '../value/json.js';
 
 /** A JSON object in a longer text. */
@@ -45,7 +46,7 @@ export function objectsIn(text: string): Objects {
     const { begin, label } = afterPrefix(text, at);
     const end = text[begin] === '{' ? endOfObject(text, begin) : begin;
     if (end < 0) break;
-    const value = end > begin ? parsed(text.slice(begin, end)) : undefined;
+    const value = end > begin ? parseEmbedded(text.slice(begin, end)) : undefined;
     if (isRecord(value)) {
       found.push({ value, label });
       skipped.push(text.slice(read, begin));
@@ -75,12 +76,4 @@ function endOfObject(text: string, begin: number): number {
     if (depth === 0) return match.index + 1;
   }
   return -1;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return parseExact(text);
-  } catch {
-    return undefined;
-  }
 }

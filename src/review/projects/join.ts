@@ -35,24 +35,9 @@ export function joinReviews(
   const findings = all((review) => review.findings).sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]);
   return {
     schema: 1,
-    environment: environment === undefined ? null : masker.text(environment),
+    environment: masker.optional(environment),
     plan: originOf(reviews),
-    projects: sorted.map(({ name, review }) => {
-      const { plan, headline, irrelevant_drift, topology, fingerprint, approval } = review;
-      const { decision: own, exit_code, counts: counted } = review;
-      return {
-        name,
-        plan,
-        decision: own,
-        exit_code,
-        headline,
-        counts: counted,
-        irrelevant_drift,
-        topology,
-        fingerprint,
-        approval,
-      };
-    }),
+    projects: sorted.map(projectOf),
     decision,
     exit_code: EXIT_CODES[decision],
     headline: headlineOf(sorted, counts, decision),
@@ -71,6 +56,11 @@ export function joinReviews(
     // What is approved is applied project by project, each with an approval of its own.
     approval: null,
   };
+}
+
+function projectOf({ name, review }: ProjectReview) {
+  const { plan, decision, exit_code, headline, counts, irrelevant_drift, topology, fingerprint, approval } = review;
+  return { name, plan, decision, exit_code, headline, counts, irrelevant_drift, topology, fingerprint, approval };
 }
 
 /** A second project of the same name gets a number: what belongs to a project is found by its name. */

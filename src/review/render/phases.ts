@@ -1,16 +1,11 @@
 import { counted, type SafeText, say } from '../mask/safe-text.js';
 import type { Moment } from '../model.js';
 
-/** Consecutive moments with the same voters, quorum and tolerance. */
-export interface Phase extends Omit<Moment, 'what'> {
-  /** The first step, and the last one if there are several. */
-  readonly what: SafeText;
-  /** How many moments it spans. */
-  readonly length: number;
-}
-
-/** Groups the moments of an apply into phases: an apply has many steps, but the figures change only a few times. */
-export function phasesOf(moments: readonly Moment[]): Phase[] {
+/**
+ * Groups consecutive moments with the same voters, quorum and tolerance into phases: an apply has many steps, but the
+ * figures change only a few times. A phase is named by its first step, and by the last one if there are several.
+ */
+export function phasesOf(moments: readonly Moment[]): Moment[] {
   const runs: [Moment, ...Moment[]][] = [];
   for (const moment of moments) {
     const run = runs.at(-1);
@@ -23,7 +18,7 @@ export function phasesOf(moments: readonly Moment[]): Phase[] {
       last === undefined
         ? briefly(first.what)
         : say`${briefly(first.what)} … ${briefly(last.what)} (${counted(rest.length + 1, 'step')})`;
-    return { ...first, what, length: rest.length + 1 };
+    return { ...first, what };
   });
 }
 

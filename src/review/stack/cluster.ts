@@ -89,8 +89,8 @@ const authMethod: Judge = (difference) => {
 };
 
 /** The different values that the entries of a map have in one attribute. */
-function distinct(map: unknown, attribute: string, keys = keysOf(map)): string[] {
-  return [...new Set(keys.map((key) => stringField(field(map, key), attribute) ?? UNKNOWN))].sort();
+function distinct(map: unknown, attribute: string): string[] {
+  return [...new Set(keysOf(map).map((key) => stringField(field(map, key), attribute) ?? UNKNOWN))].sort();
 }
 
 /** Ids and addresses change with every replacement, and are no edit. The quorum's rules judge unknown members. */

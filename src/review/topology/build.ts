@@ -1,12 +1,5 @@
 import type { Reviewed } from '../changes/resource-change.js';
-import {
-  arrives,
-  type Fleet,
-  type FleetCluster,
-  type FleetItem,
-  type FleetMachine,
-  type FleetPart,
-} from '../fleet/index.js';
+import { arrives, type Fleet, type FleetCluster, type FleetItem, type FleetMachine } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
 import { type SafeText, say } from '../mask/safe-text.js';
 import { engineChange, type PlannedAction, type Topology, type TopologyNode } from '../model.js';
@@ -43,7 +36,7 @@ function draw(fleet: Fleet, prefix: string, nodes: Draft[], edges: Topology['edg
   const members = machines.filter(({ item }) => (item as FleetMachine).role !== 'seal');
   fleet.parts.forEach((part, index) => {
     if (part.kind === 'attachment' || part.kind === 'member') return;
-    const node = partNode(part, `${prefix}p${index}`, masker);
+    const node = partNode(part, part.kind, `${prefix}p${index}`, masker);
     nodes.push(node);
     if (part.kind === 'balancer') {
       for (const member of members) edges.push({ from: node.id, to: member.id, fate: edgeAction(member.fate) });
@@ -55,10 +48,9 @@ function draw(fleet: Fleet, prefix: string, nodes: Draft[], edges: Topology['edg
 }
 
 function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[] {
-  const optional = (text: string | null) => (text === null ? null : masker.text(text));
-  const name = optional(machine.slot) ?? masker.text(machine.raw.address);
+  const name = masker.optional(machine.slot) ?? masker.text(machine.raw.address);
   const seal = machine.role === 'seal' ? say` (seal)` : say``;
-  const base = { kind: 'machine' as const, zone: optional(machine.zone), item: machine };
+  const base = { kind: 'machine' as const, zone: masker.optional(machine.zone), item: machine };
   const node = (suffix: string, detail: SafeText | null, fate: PlannedAction): Draft => ({
     ...base,
     id: `${id}${suffix}`,
@@ -66,7 +58,7 @@ function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[
     detail,
     fate,
   });
-  const known = machine.id === null ? null : masker.text(machine.id);
+  const known = masker.optional(machine.id);
   if (machine.action === 'replace')
     return [node('o', known ?? say`old machine`, 'destroy'), node('n', say`new machine`, 'create')];
   if (machine.deposed) return [node('', say`left from a failed apply`, machine.action)];
@@ -74,8 +66,7 @@ function machineNodes(machine: FleetMachine, id: string, masker: Masker): Draft[
 }
 
 function clusterNode(cluster: FleetCluster, id: string, masker: Masker): Draft {
-  const optional = (text: string | null) => (text === null ? null : masker.text(text));
-  const [before, after] = [optional(cluster.engineBefore), optional(cluster.engineAfter)];
+  const [before, after] = [masker.optional(cluster.engineBefore), masker.optional(cluster.engineAfter)];
   return {
     id,
     kind: 'cluster',
@@ -87,18 +78,11 @@ function clusterNode(cluster: FleetCluster, id: string, masker: Masker): Draft {
   };
 }
 
-const WORDS: Readonly<Record<FleetPart['kind'], SafeText>> = {
-  attachment: say`attachment`,
-  member: say`member`,
-  balancer: say`load balancer`,
-  seal: say`seal`,
-  store: say`store`,
-};
+const WORDS = { balancer: say`load balancer`, seal: say`seal`, store: say`store` };
 
-function partNode(part: FleetPart, id: string, masker: Masker): Draft {
-  const kind = part.kind === 'balancer' || part.kind === 'seal' || part.kind === 'store' ? part.kind : 'other';
-  const word = WORDS[part.kind];
-  return { id, kind, label: word, detail: masker.text(part.raw.address), zone: null, fate: part.action, item: part };
+function partNode(part: FleetItem, kind: keyof typeof WORDS, id: string, masker: Masker): Draft {
+  const detail = masker.text(part.raw.address);
+  return { id, kind, label: WORDS[kind], detail, zone: null, fate: part.action, item: part };
 }
 
 /** A connection is created or destroyed together with its machine or part. An update in place does not change it. */

@@ -5,8 +5,8 @@ import { isRecord } from './json.js';
 export interface ItemPair {
   /** Position in the new list; for a removed item, its position in the old list. */
   readonly index: number;
-  readonly before?: { readonly value: unknown; readonly index: number };
-  readonly after?: { readonly value: unknown; readonly index: number };
+  readonly before: Item | undefined;
+  readonly after: Item | undefined;
 }
 
 /** Attributes that can identify an item of a list, best first. */
@@ -68,11 +68,7 @@ function pairBy(left: Item[], right: Item[], keyOf: (value: unknown) => string, 
 }
 
 function pairOf(before: Item | undefined, after: Item | undefined): ItemPair {
-  return {
-    index: after?.index ?? before?.index ?? 0,
-    ...(before === undefined ? {} : { before }),
-    ...(after === undefined ? {} : { after }),
-  };
+  return { index: after?.index ?? before?.index ?? 0, before, after };
 }
 
 /** An attribute that every item has, with a different value for each item of the same list. */

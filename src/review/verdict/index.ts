@@ -13,7 +13,7 @@ import { quorumContext } from './quorum/context.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
 import { setUpFindings } from './security/set-up.js';
-import { Surroundings } from './security/surroundings.js';
+import type { Surroundings } from './security/surroundings.js';
 import {
   actionFindings,
   checkFindings,
@@ -26,6 +26,7 @@ import { vaultFindings } from './vault/index.js';
 
 /** Everything that the verdicts look at. */
 export interface Evidence extends SoundnessEvidence {
+  readonly around: Surroundings;
   readonly checks: readonly Check[];
   readonly actions: readonly Action[];
   readonly configurations: { readonly before: unknown; readonly after: unknown } | undefined;
@@ -50,8 +51,7 @@ function destroysStack({ resource_changes: all, complete }: PlanDocument): boole
 
 /** All verdicts on a plan, most severe first. */
 export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]; quorum: QuorumVerdict[] } {
-  const { plan, items, fleets, configurations } = evidence;
-  const around = new Surroundings(plan, items);
+  const { plan, items, around, fleets, configurations } = evidence;
   const isDestroy = destroysStack(plan);
   const quorum = fleets.map((fleet) => judgeQuorum(quorumContext(fleet, plan.errored === true, isDestroy), masker));
   const drafts: Draft[] = [

@@ -2,9 +2,9 @@
 import { CREATED_ROLES } from '../../platforms/resources/index.js';
 import type { StandInType } from '../../schema/index.js';
 import type { Reviewed } from '../changes/resource-change.js';
-import { fleetItem, fleetMachine } from '../fleet/index.js';
+import { isMachine } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
-import { listed, type SafeText, say } from '../mask/safe-text.js';
+import { type SafeText, say } from '../mask/safe-text.js';
 import type { Draft } from './draft.js';
 import { isKnownType, replacesVaultObject, SENSITIVE_ARGUMENTS } from './vault/table.js';
 
@@ -41,21 +41,8 @@ const REAL_PLAN = say`Review a real plan before the deploy: \`quorate review --s
 /** Findings for all that only a real plan can show. */
 export function offlineFindings({ omitted, unassigned }: Offline, items: readonly Reviewed[], masker: Masker): Draft[] {
   const finding = (names: readonly string[], title: (list: SafeText) => SafeText, fix: SafeText): Draft[] =>
-    names.length === 0
-      ? []
-      : [
-          {
-            code: 'QRV-PLAN-OFFLINE',
-            title: title(
-              listed(
-                names.map((name) => masker.text(name)),
-                3,
-              ),
-            ),
-            fix,
-          },
-        ];
-  const hasNewMachines = items.some(({ raw }) => fleetMachine(fleetItem(raw)) !== undefined);
+    names.length === 0 ? [] : [{ code: 'QRV-PLAN-OFFLINE', title: title(masker.list(names, 3)), fix }];
+  const hasNewMachines = items.some(({ raw }) => isMachine(raw));
   const foreign = items.filter((item) => !isCertain(item, hasNewMachines)).map(({ raw }) => raw.address);
   return [
     ...finding(foreign, (list) => say`only a real plan shows what happens to ${list}`, REAL_PLAN),
@@ -74,7 +61,6 @@ function isCertain({ raw, change, paths }: Reviewed, hasNewMachines: boolean): b
   if (change.kind !== 'replace') return false;
   const hasSameSettings = change.attributes.every(({ unknown, path }) => unknown || /^(?:tags|labels)\b/.test(path));
   if (raw.action_reason === 'replace_by_triggers' && hasSameSettings) return true;
-  const isOfCluster =
-    fleetMachine(fleetItem(raw)) !== undefined || (hasNewMachines && CREATED_ROLES.get(raw.type) === 'attachment');
+  const isOfCluster = isMachine(raw) || (hasNewMachines && CREATED_ROLES.get(raw.type) === 'attachment');
   return isOfCluster && paths.every(([name]) => ['id', 'ami', 'tags', 'user_data', 'target_id'].includes(String(name)));
 }

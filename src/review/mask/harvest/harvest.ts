@@ -1,4 +1,4 @@
-import type { PlanDocument, PlannedChange, ResourceChange } from '../../plan/format.js';
+import { type PlanDocument, type PlannedChange, type ResourceChange, resourcesIn } from '../../plan/format.js';
 import { field, isRecord, listField, stringField } from '../../value/json.js';
 import { Masker } from '../masker.js';
 import { Collector } from './collector.js';
@@ -20,7 +20,7 @@ export function maskerOf(plan: PlanDocument): Masker {
   const known = new Set(present.map(({ address }) => address));
   for (const values of [plan.planned_values, field(plan.prior_state, 'values')]) {
     harvestOutputs(values, found);
-    harvestModule(field(values, 'root_module'), known, found);
+    harvestObjects(resourcesIn(values), known, found);
   }
   for (const change of plan.resource_drift ?? []) harvestResource(change, found);
   for (const deferred of plan.deferred_changes ?? []) harvestResource(deferred.resource_change, found);
@@ -56,18 +56,17 @@ function harvestOutputs(values: unknown, into: Collector): void {
 }
 
 /**
- * Harvests the objects of a module. Only the marks count of those whose values are known from their changes. An object
+ * Harvests the objects of a state. Only the marks count of those whose values are known from their changes. An object
  * that was replaced and is still to be deleted has the address of its successor, but other values.
  */
-function harvestModule(module: unknown, known: ReadonlySet<string>, into: Collector): void {
-  for (const resource of listField(module, 'resources')) {
+function harvestObjects(resources: readonly unknown[], known: ReadonlySet<string>, into: Collector): void {
+  for (const resource of resources) {
     const type = stringField(resource, 'type') ?? '';
     const values = field(resource, 'values');
     harvestMarked(type, values, field(resource, 'sensitive_values'), into);
     const isKnown = known.has(stringField(resource, 'address') ?? '') && !stringField(resource, 'deposed_key');
     if (!isKnown) harvestNamed(type, values, into);
   }
-  for (const child of listField(module, 'child_modules')) harvestModule(child, known, into);
 }
 
 /**
@@ -81,10 +80,7 @@ function harvestVariables(plan: PlanDocument, into: Collector): void {
   const root = field(plan.configuration, 'root_module');
   const sensitive = new Set<string>();
   harvestCalls(root, sensitive, into);
-  for (const name of sensitive) {
-    const value = plan.variables !== null && plan.variables !== undefined ? field(plan.variables, name) : undefined;
-    into.add(field(value, 'value'), true);
-  }
+  for (const name of sensitive) into.add(field(field(plan.variables, name), 'value'), true);
 }
 
 /** Adds literals to `into`, and the names of this module's variables that hold a secret to `sensitive`. */

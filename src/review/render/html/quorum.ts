@@ -1,6 +1,6 @@
 import { describeTolerance, spareVoters } from '../../../schema/index.js';
 import { engineChange, type Moment, type QuorumVerdict } from '../../model.js';
-import { type Phase, phasesOf } from '../phases.js';
+import { phasesOf } from '../phases.js';
 import { votesOf } from '../votes.js';
 import { text } from './escape.js';
 
@@ -50,14 +50,14 @@ function cluster(verdict: QuorumVerdict): string {
   );
 }
 
-function table(moments: readonly (Moment | Phase)[]): string {
+function table(moments: readonly Moment[]): string {
   return (
     '<table class="moments"><thead><tr><th class="n">#</th><th>What happens</th><th>Voters</th><th class="q">Quorum</th>' +
     `<th>Tolerance</th></tr></thead><tbody>${moments.map(row).join('')}</tbody></table>`
   );
 }
 
-function row(moment: Moment | Phase, index: number): string {
+function row(moment: Moment, index: number): string {
   const { what, quorum, tolerance } = moment;
   const low = tolerance === null ? '' : spareVoters(moment) < 0 ? ' lost' : tolerance === 0 ? ' low' : '';
   return (
@@ -68,7 +68,7 @@ function row(moment: Moment | Phase, index: number): string {
 
 const CLASSES = { needed: '', spare: ' class="spare"', lost: ' class="lost"' } as const;
 
-function votes(moment: Moment | Phase): string {
+function votes(moment: Moment): string {
   const drawn = votesOf(moment);
   if (drawn === null) return text(moment.voters ?? '?');
   return `<span class="votes">${drawn.map((vote) => `<i${CLASSES[vote]}></i>`).join('')}&nbsp;${moment.voters}</span>`;

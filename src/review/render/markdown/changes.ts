@@ -1,5 +1,5 @@
 import type { Change } from '../../model.js';
-import { type Group, rowsOf } from '../groups.js';
+import { type Group, groupsOf, rowsOf } from '../groups.js';
 import { addressIn, kindsOf, type ModuleChanges, modulesOf, typesOf } from '../modules.js';
 import { KINDS } from '../words.js';
 import { addChange, lineOf } from './change.js';
@@ -10,16 +10,10 @@ import type { Sheet } from './sheet.js';
 const MOST_MODULES = 300;
 
 /** Adds the planned changes, as detailed as the level allows. */
-export function addChanges(
-  sheet: Sheet,
-  title: string,
-  changes: readonly Change[],
-  groups: readonly Group[],
-  level: Level,
-): void {
+export function addChanges(sheet: Sheet, title: string, changes: readonly Change[], level: Level): void {
   if (changes.length === 0) return;
   sheet.add('', `#### ${title} (${changes.length})`);
-  if (level.glance) addGlance(sheet, changes, groups);
+  if (level.glance) addGlance(sheet, changes);
   if (level.changes === 'none') return;
   if (level.changes === 'modules') addModules(sheet, changes);
   else {
@@ -81,7 +75,8 @@ const MOST_TYPES = 12;
 const MOST_ROWS = 8;
 
 /** Adds a short table of what happens to which objects, and why; none if it would be as long as the list itself. */
-function addGlance(sheet: Sheet, changes: readonly Change[], groups: readonly Group[]): void {
+function addGlance(sheet: Sheet, changes: readonly Change[]): void {
+  const groups = groupsOf(changes);
   if (groups.length > MOST_ROWS) {
     addTypes(sheet, changes);
     return;

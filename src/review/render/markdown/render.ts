@@ -4,7 +4,7 @@ import { type ProjectReview, projectsOf } from '../../projects/join.js';
 import { isRefused } from '../../verdict/failed-plan.js';
 import { summaryOf } from '../../verdict/headline.js';
 import { isOwn } from '../fold.js';
-import { type FindingGroup, findingGroups, type Group, groupsOf } from '../groups.js';
+import { type FindingGroup, findingGroups } from '../groups.js';
 import { kindsOf } from '../modules.js';
 import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
 import { assumptionOf, changesTitle, DECISIONS, isHeavy, SEVERITIES, SIGNS } from '../words.js';
@@ -36,11 +36,10 @@ export interface MarkdownOptions {
  */
 export function renderMarkdown(review: Review, options: MarkdownOptions = {}): string {
   const limits = options.limits ?? COMMENT_LIMITS;
-  const groups = groupsOf(review.changes);
   for (const level of LEVELS) {
     const sheet = new Sheet(limits);
     try {
-      write(sheet, review, groups, level, options);
+      write(sheet, review, level, options);
       return sheet.toString();
     } catch (error) {
       if (!(error instanceof OverLimit)) throw error;
@@ -49,7 +48,7 @@ export function renderMarkdown(review: Review, options: MarkdownOptions = {}): s
   return `${(options.preface ?? []).join('\n')}\n${SIGNS[review.decision]} ${DECISIONS[review.decision]}\n`.trimStart();
 }
 
-function write(sheet: Sheet, review: Review, groups: readonly Group[], level: Level, options: MarkdownOptions): void {
+function write(sheet: Sheet, review: Review, level: Level, options: MarkdownOptions): void {
   sheet.add(...(options.preface ?? []));
   addHeading(sheet, review, level);
   const projects = projectsOf(review);
@@ -58,12 +57,12 @@ function write(sheet: Sheet, review: Review, groups: readonly Group[], level: Le
   if (assumption !== null) sheet.add('', prose(assumption));
   if (projects !== undefined && assumption !== null) addStacks(sheet, projects, level);
   else if (projects !== undefined) addProjects(sheet, review, projects, level);
-  else if (!isEmpty) addBody(sheet, review, groups, level, true);
+  else if (!isEmpty) addBody(sheet, review, level, true);
   if (options.next !== undefined && options.next.length > 0) addNext(sheet, review, options.next);
   addFooter(sheet, review, level, options);
 }
 
-function addBody(sheet: Sheet, review: Review, groups: readonly Group[], level: Level, withFindings: boolean): void {
+function addBody(sheet: Sheet, review: Review, level: Level, withFindings: boolean): void {
   const overviews = level.changes === 'none' ? [] : overviewsOf(review);
   const isBrief = overviews.length > 0 || isRefused(review.findings);
   const { caused, notes } = splitFindings(withFindings ? review.findings : [], isBrief);
@@ -71,7 +70,7 @@ function addBody(sheet: Sheet, review: Review, groups: readonly Group[], level: 
   addFindings(sheet, caused, level.findings);
   if (!isBrief || needsTimeline(review)) addQuorum(sheet, review.quorum, level.moments);
   if (isBrief) addFolded(sheet, review, level);
-  else addChanges(sheet, changesTitle(review), review.changes, groups, level);
+  else addChanges(sheet, changesTitle(review), review.changes, level);
   addOthers(sheet, review, level);
   addFindings(sheet, notes, level.findings, 'Notes');
 }
@@ -88,7 +87,7 @@ function addOverview(sheet: Sheet, { title, rows }: Overview): void {
 function addFolded(sheet: Sheet, review: Review, level: Level): void {
   const [own, foreign] = [review.changes.filter(isOwn), review.changes.filter((change) => !isOwn(change))];
   const title = changesTitle(review);
-  addChanges(sheet, title, foreign, groupsOf(foreign), level);
+  addChanges(sheet, title, foreign, level);
   if (!needsTimeline(review) && review.quorum.some(({ moments }) => moments.length > 1)) {
     sheet.add('', '<details><summary>Voters and quorum, step by step</summary>');
     addQuorum(sheet, review.quorum, level.moments);
@@ -96,7 +95,7 @@ function addFolded(sheet: Sheet, review: Review, level: Level): void {
   }
   if (own.length === 0) return;
   sheet.add('', `<details><summary>Quorate's resources: ${htmlProse(kindsOf(own))}</summary>`);
-  addChanges(sheet, title, own, groupsOf(own), level);
+  addChanges(sheet, title, own, level);
   sheet.add('', '</details>');
 }
 
@@ -104,7 +103,7 @@ function addFolded(sheet: Sheet, review: Review, level: Level): void {
 function addStacks(sheet: Sheet, stacks: readonly ProjectReview[], level: Level): void {
   for (const { name, review } of stacks) {
     sheet.add('', `${SIGNS[review.decision]} Stack ${code(name)} · ${DECISIONS[review.decision]}`);
-    addBody(sheet, review, groupsOf(review.changes), level, true);
+    addBody(sheet, review, level, true);
   }
 }
 
@@ -122,7 +121,7 @@ function addProjects(sheet: Sheet, review: Review, projects: readonly ProjectRev
     if (level.changes === 'none') sheet.add('', what);
     else {
       sheet.add('', `<details><summary>${what}</summary>`);
-      addBody(sheet, own, groupsOf(own.changes), level, false);
+      addBody(sheet, own, level, false);
       sheet.add('', '</details>');
     }
   }

@@ -1,5 +1,5 @@
 import { parseEmbedded } from '../../value/embedded.js';
-import { field, listField, stringField } from '../../value/json.js';
+import { listField, stringField } from '../../value/json.js';
 
 /** The roles and members of an IAM policy of Google Cloud, as text; undefined for anything else. */
 export function parsePolicyData(value: unknown): { role: string; who: string }[] | undefined {
@@ -9,7 +9,6 @@ export function parsePolicyData(value: unknown): { role: string; who: string }[]
 
 /** The same for the data source `google_iam_policy`, whose bindings are blocks. */
 export function bindingsOf(values: unknown, name = 'binding'): { role: string; who: string }[] {
-  if (field(values, name) === undefined) return [];
   return listField(values, name).flatMap((binding) => {
     const role = stringField(binding, 'role');
     const members = listField(binding, 'members').filter((member) => typeof member === 'string');

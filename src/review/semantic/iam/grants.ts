@@ -13,8 +13,8 @@ export interface Grant {
   readonly roles: readonly string[];
   /** Attributes with the account, group or role that gets it. */
   readonly who: Named;
-  /** Attributes with the object that the grant is limited to; none when there is no such limit. */
-  readonly where: Named;
+  /** Attributes with the object that the grant is limited to. @default there is no such limit */
+  readonly where?: Named;
   /** Attributes with the project, account or cluster that it is valid in. @default none */
   readonly within?: Named;
   /** Only roles that allow nearly everything are reported. @default false */
@@ -28,13 +28,11 @@ const GRANTS: readonly Grant[] = [
     type: /^aws_iam_(?:(?:role|user|group)_)?policy_attachment$/,
     roles: ['policy_arn'],
     who: { role: 'role', user: 'user', group: 'group', roles: 'role', users: 'user', groups: 'group' },
-    where: {},
   },
   {
     type: /^aws_iam_user_group_membership$/,
     roles: ['groups'],
     who: { user: 'user' },
-    where: {},
     isGroup: true,
     broadOnly: true,
   },
@@ -42,7 +40,6 @@ const GRANTS: readonly Grant[] = [
     type: /^aws_iam_group_membership$/,
     roles: ['group'],
     who: { users: 'user' },
-    where: {},
     isGroup: true,
     broadOnly: true,
   },
@@ -50,16 +47,14 @@ const GRANTS: readonly Grant[] = [
     type: /^azuread_group_member$/,
     roles: ['group_object_id'],
     who: { member_object_id: '' },
-    where: {},
     isGroup: true,
     broadOnly: true,
   },
-  { type: /^aws_iam_role$/, roles: ['managed_policy_arns'], who: { name: 'role' }, where: {} },
+  { type: /^aws_iam_role$/, roles: ['managed_policy_arns'], who: { name: 'role' } },
   {
     type: /^aws_ssoadmin_(?:managed|customer_managed)_policy_attachment$/,
     roles: ['managed_policy_arn'],
     who: { permission_set_arn: 'permission set' },
-    where: {},
   },
   {
     type: /^aws_ssoadmin_account_assignment$/,
@@ -102,16 +97,14 @@ const GRANTS: readonly Grant[] = [
     type: /^azuread_directory_role_(?:assignment|eligibility_schedule_request)$/,
     roles: ['role_id', 'role_definition_id'],
     who: { principal_object_id: '', principal_id: '' },
-    where: {},
   },
   {
     type: /^kubernetes_(?:cluster_)?role_binding(?:_v1)?$/,
     roles: ['role_ref'],
     who: { subject: '' },
-    where: {},
     broadOnly: true,
   },
-  { type: /^github_membership$/, roles: ['role'], who: { username: '' }, where: {}, broadOnly: true },
+  { type: /^github_membership$/, roles: ['role'], who: { username: '' }, broadOnly: true },
   {
     type: /^github_(?:repository_collaborator|team_repository)$/,
     roles: ['permission'],
@@ -130,14 +123,12 @@ const GRANTS: readonly Grant[] = [
     type: /^okta_(?:user_admin_roles|group_role)$/,
     roles: ['role_type', 'admin_roles'],
     who: { user_id: 'user', group_id: 'group' },
-    where: {},
     broadOnly: true,
   },
   {
     type: /^mongodbatlas_(?:database_user|project_invitation|org_invitation|cloud_user_\w+_assignment|\w*api_key\w*)$/,
     roles: ['roles', 'role_names'],
     who: { username: 'user', description: 'key' },
-    where: {},
     within: { project_id: 'project', org_id: 'organization' },
     broadOnly: true,
   },
@@ -145,7 +136,6 @@ const GRANTS: readonly Grant[] = [
     type: /^confluent_role_binding$/,
     roles: ['role_name'],
     who: { principal: '' },
-    where: {},
     within: { crn_pattern: '' },
     broadOnly: true,
   },
@@ -153,15 +143,13 @@ const GRANTS: readonly Grant[] = [
     type: /^snowflake_grant_account_role$/,
     roles: ['role_name'],
     who: { user_name: 'user', parent_role_name: 'role' },
-    where: {},
     broadOnly: true,
   },
-  { type: /^datadog_user_role$/, roles: ['role_id'], who: { user_id: 'user' }, where: {}, broadOnly: true },
+  { type: /^datadog_user_role$/, roles: ['role_id'], who: { user_id: 'user' }, broadOnly: true },
   {
     type: /^cloudflare_account_member$/,
     roles: ['role_ids', 'roles'],
     who: { email_address: '', email: '' },
-    where: {},
   },
 ];
 

@@ -1,5 +1,5 @@
 import type { Masker } from '../../mask/masker.js';
-import { counted, listed, type SafeText, say } from '../../mask/safe-text.js';
+import { counted, type SafeText, say } from '../../mask/safe-text.js';
 import type { FirewallRow, Meaning } from '../../model.js';
 import type { NetworkComparison } from './compare.js';
 import { describeRule, type Rule, trafficOf } from './rule.js';
@@ -49,24 +49,9 @@ function rowsOf(before: readonly Rule[], after: readonly Rule[], masker: Masker)
     const [old, next] = [peersOf(row.before), peersOf(row.after)];
     if (old.join() === next.join()) return [];
     const names = [...new Set((row.after.length > 0 ? row.after : row.before).map(({ name }) => name))];
-    const shown = (peers: readonly string[]) =>
-      peers.length === 0
-        ? null
-        : listed(
-            peers.map((peer) => masker.text(peer)),
-            MOST_PEERS,
-          );
-    return [
-      {
-        name: listed(
-          names.filter((name) => name !== '').map((name) => masker.text(name)),
-          3,
-        ),
-        traffic: masker.text(traffic),
-        before: shown(old),
-        after: shown(next),
-      },
-    ];
+    const shown = (peers: readonly string[]) => (peers.length === 0 ? null : masker.list(peers, MOST_PEERS));
+    const name = masker.list(names.filter(Boolean), 3);
+    return [{ name, traffic: masker.text(traffic), before: shown(old), after: shown(next) }];
   });
 }
 

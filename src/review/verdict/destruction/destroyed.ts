@@ -2,7 +2,7 @@ import { holdsMounts } from '../../../schema/index.js';
 import type { Holding } from '../../changes/holdings.js';
 import { hasEmptyNodes, holdingIn, outlivesResource, refusesDeletion } from '../../changes/protection.js';
 import type { Reviewed } from '../../changes/resource-change.js';
-import { type Fleet, type FleetItem, fleetItem, fleetMachine, isSealKey } from '../../fleet/index.js';
+import { type Fleet, type FleetItem, fleetItem, isMachine, isSealKey } from '../../fleet/index.js';
 import type { Masker } from '../../mask/masker.js';
 import { type SafeText, say } from '../../mask/safe-text.js';
 import { field, isRecord, stringField } from '../../value/json.js';
@@ -45,7 +45,7 @@ export function destroyedFindings(
     const moved = successor === undefined ? {} : { fix: movedBlock(item, successor, masker) };
     if (holdsMounts(raw.type)) return [{ ...where, code: 'QRV-PROTECTED-DESTROYED', fix: KEEP_MOUNT, ...moved }];
     // A machine of a cluster is released before it goes.
-    const isHeld = field(raw.change.before, 'disable_api_termination') === true && fleetMachine(entry) === undefined;
+    const isHeld = field(raw.change.before, 'disable_api_termination') === true && !isMachine(raw);
     if (refusesDeletion(raw.change.before) || isHeld) {
       const fix = say`If it is meant: switch the protection off in a deploy of its own, then plan again.`;
       return [{ ...where, code: 'QRV-PROTECTED-DESTROYED', fix, ...moved }];

@@ -1,6 +1,6 @@
 import { protectionsOf } from '../../changes/protection.js';
 import type { Reviewed } from '../../changes/resource-change.js';
-import { fleetItem, fleetMachine, isSealKey } from '../../fleet/index.js';
+import { fleetItem, isMachine, isSealKey } from '../../fleet/index.js';
 import { type SafeText, say } from '../../mask/safe-text.js';
 import { field } from '../../value/json.js';
 import { markOf } from '../../value/marks.js';
@@ -31,9 +31,7 @@ function protections({ raw, change }: Reviewed): Draft[] {
     }),
   ];
   // To remove a member, the convergence switches off the termination protection of its machine.
-  const relevant = names.filter(
-    (name) => !(name.startsWith('disable_api') && fleetMachine(fleetItem(raw)) !== undefined),
-  );
+  const relevant = names.filter((name) => !(name.startsWith('disable_api') && isMachine(raw)));
   return relevant.map((name) => ({
     code: 'QRV-PROTECTION-OFF',
     address: change.address,

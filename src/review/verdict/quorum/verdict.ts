@@ -37,17 +37,16 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
   const verdict = kindOf(ctx, findings.map(findingOf));
   const lowest = lowestTolerance(moments);
   const isEmpty = verdict === 'destroyed' && hasEmptyNodes(cluster?.raw.change.before);
-  const optional = (text: string | null | undefined) => (text == null ? null : masker.text(text));
   return {
     findings,
     verdict: {
-      environment: optional(fleet.environment),
+      environment: masker.optional(fleet.environment),
       cluster: cluster === undefined ? say`machines without a cluster resource` : masker.text(cluster.raw.address),
       verdict,
       headline: isEmpty
         ? say`the nodes are destroyed, which had no cluster when last observed`
         : headlineOf(verdict, ctx, findings, lowest),
-      engine: { before: optional(cluster?.engineBefore), after: optional(cluster?.engineAfter) },
+      engine: { before: masker.optional(cluster?.engineBefore), after: masker.optional(cluster?.engineAfter) },
       voters: { before: ctx.votersBefore, after: ctx.votersAfter },
       lowest_tolerance: lowest === null ? null : Math.max(0, lowest),
       machines: ctx.members.slice(0, MOST_MACHINES).map((machine) => machineOf(machine, masker)),
@@ -86,9 +85,8 @@ function headlineOf(
   }
   switch (verdict) {
     case 'blocked':
-      return firstTitle(findings, 'blocked');
     case 'unclear':
-      return firstTitle(findings, 'unclear');
+      return firstTitle(findings, verdict);
     case 'bootstrap':
       return ctx.votersAfter === null
         ? say`a new cluster: there is no quorum to lose yet`
@@ -126,11 +124,10 @@ function lowestTolerance(moments: readonly Moment[]): number | null {
 }
 
 function machineOf(machine: FleetMachine, masker: Masker): QuorumVerdict['machines'][number] {
-  const optional = (text: string | null) => (text === null ? null : masker.text(text));
   return {
     address: masker.text(machine.raw.address),
-    slot: optional(machine.slot),
-    zone: optional(machine.zone),
+    slot: masker.optional(machine.slot),
+    zone: masker.optional(machine.zone),
     role: masker.text(machine.role),
     fate: machine.action,
     destroyed_first: machine.destroyedFirst && leaves(machine),

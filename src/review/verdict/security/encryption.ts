@@ -48,14 +48,7 @@ const STORES: readonly Store[] = [
 
 const storesOf = remembered((type) => STORES.filter((store) => store.type.test(type)));
 
-const KEYS: readonly (readonly [string, SafeText])[] = Object.entries({
-  kms_key_id: say`kms_key_id`,
-  kms_master_key_id: say`kms_master_key_id`,
-  kms_key_arn: say`kms_key_arn`,
-  customer_managed_key: say`customer_managed_key`,
-  kms_key_name: say`kms_key_name`,
-  encryption: say`encryption`,
-});
+const KEYS = ['kms_key_id', 'kms_master_key_id', 'kms_key_arn', 'customer_managed_key', 'kms_key_name', 'encryption'];
 
 /** Findings for stores that are created without encryption or lose it, and for encryption keys that are removed. */
 export function encryptionFindings(items: readonly Reviewed[], around: Surroundings): Draft[] {
@@ -73,10 +66,10 @@ export function encryptionFindings(items: readonly Reviewed[], around: Surroundi
       return [{ code: 'QRV-ENCRYPTION-OFF', address, title }];
     }
     if (kind === 'create') return [];
-    return KEYS.filter(([name]) => !isUnset(field(before, name)) && isUnset(field(after, name))).map(([, name]) => ({
+    return KEYS.filter((name) => !isUnset(field(before, name)) && isUnset(field(after, name))).map((name) => ({
       code: 'QRV-ENCRYPTION-OFF',
       address,
-      title: say`its own key (${name}) is taken off`,
+      title: say`its own key (${name as SafeText}) is taken off`,
     }));
   });
 }
@@ -85,11 +78,8 @@ export function encryptionFindings(items: readonly Reviewed[], around: Surroundi
 function isOpen(type: string, values: unknown): boolean {
   return storesOf(type).some(({ path, value, written }) => {
     const found = valuesAt(values, path);
-    // Most objects do not have the attribute at all.
-    if (written === true && found.length === 0) return false;
-    return written === true
-      ? found.includes(false)
-      : !found.some((one) => one === UNKNOWN || one === true || (value !== undefined && one === value)) &&
-          field(values, 'engine_mode') !== 'serverless';
+    if (written === true) return found.includes(false);
+    const isEncrypted = found.some((one) => one === UNKNOWN || one === true || (value !== undefined && one === value));
+    return !isEncrypted && field(values, 'engine_mode') !== 'serverless';
   });
 }

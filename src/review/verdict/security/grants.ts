@@ -33,10 +33,11 @@ export function grantFindings(items: readonly Reviewed[], around: Surroundings, 
 
 function judge({ raw, change }: Reviewed, grant: Grant, around: Surroundings, masker: Masker): Draft[] {
   const { before, after } = raw.change;
-  if (publicMembers(after).length > 0 || around.isNew(raw, Object.keys(grant.where))) return [];
+  const limits = Object.keys(grant.where ?? {});
+  if (publicMembers(after).length > 0 || around.isNew(raw, limits)) return [];
   // The roles of a new account are part of creating it. Only those that allow nearly everything are reported.
   const broadOnly = grant.broadOnly || (change.kind === 'create' && around.isNew(raw, Object.keys(grant.who)));
-  const isLimited = textsIn(after, Object.keys(grant.where)).length > 0;
+  const isLimited = textsIn(after, limits).length > 0;
   const isGrave = (role: string) => isBroad(role) || (!isLimited && actsAsOthers(role));
   const holders = new Map<string, SafeText[]>();
   for (const { role, who, kind } of newPairs(raw, grant, around, change.kind === 'replace')) {
@@ -101,10 +102,7 @@ export function everybodyFindings(items: readonly Reviewed[], around: Surroundin
     if (found.length === 0 || isLocked(raw, 'access', around)) return [];
     const whom = found.includes('allUsers') ? say`everybody` : say`everybody with a Google account`;
     const role = stringField(raw.change.after, 'role');
-    const detail: SafeText = listed([
-      ...found.map((member) => masker.text(member)),
-      ...(role === undefined ? [] : [masker.text(role)]),
-    ]);
+    const detail = masker.list(role === undefined ? found : [...found, role]);
     return [{ ...openedTo(raw.type, whom), address: change.address, detail }];
   });
 }

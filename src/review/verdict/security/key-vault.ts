@@ -1,6 +1,6 @@
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
-import { joined, listed, say } from '../../mask/safe-text.js';
+import { joined, say } from '../../mask/safe-text.js';
 import { azureScopeName } from '../../semantic/iam/azure.js';
 import { textsIn } from '../../semantic/iam/grants.js';
 import { listField, stringField } from '../../value/json.js';
@@ -26,14 +26,7 @@ export function keyVaultFindings(items: readonly Reviewed[], around: Surrounding
         const of = (one: unknown) => textsIn(one, [`${kind}_permissions`]);
         const had = new Set(old.flatMap(of).map((verb) => verb.toLowerCase()));
         const verbs = of(policy).filter((verb) => !had.has(verb.toLowerCase()));
-        return verbs.length === 0
-          ? []
-          : [
-              say`${listed(
-                verbs.map((verb) => masker.text(verb)),
-                8,
-              )} on ${masker.text(objects)}`,
-            ];
+        return verbs.length === 0 ? [] : [say`${masker.list(verbs, 8)} on ${masker.text(objects)}`];
       });
       if (gained.length === 0) return [];
       const name = who === undefined || who === UNKNOWN ? around.referredName(raw, ['object_id']) : around.nameOf(who);

@@ -123,13 +123,13 @@ function weigh(
   const evidence = (list: readonly Rule[]) => listed([...new Set(list.map(describe))], 4);
   const dangerous = isNew ? open.filter((rule) => !isForEverybody(rule)) : open;
   if (dangerous.length > 0) {
-    const what = [...new Set([...dangerous].sort(byGravity).map(nameOf))].map((name) => masker.text(name));
-    const title = say`anybody on the internet is let in: ${listed(what, 3)}`;
+    const what = new Set([...dangerous].sort(byGravity).map(nameOf));
+    const title = say`anybody on the internet is let in: ${masker.list(what, 3)}`;
     const gravity = Math.min(...dangerous.map(gravityOf));
     return [{ gravity, draft: { code: 'QRV-NET-WORLD', address, title, detail: evidence(dangerous) } }];
   }
   if (open.length > 0) {
-    const title = say`the internet reaches something new: ${listed([...new Set(open.map(nameOf))].map((name) => masker.text(name)))}`;
+    const title = say`the internet reaches something new: ${masker.list(new Set(open.map(nameOf)))}`;
     return [{ gravity: 4, draft: { code: 'QRV-INTERNET-FACING', address, title, detail: evidence(open) } }];
   }
   // The peers of something new are part of creating it, and every cloud allows outgoing traffic by default.

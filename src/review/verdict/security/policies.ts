@@ -11,6 +11,7 @@ import { parsePolicy, type Statement } from '../../semantic/iam/policy.js';
 import { isAccessPolicy } from '../../semantic/interpret.js';
 import { field, isRecord } from '../../value/json.js';
 import { anyMarked, markOf } from '../../value/marks.js';
+import type { Code } from '../catalogue.js';
 import type { Draft } from '../draft.js';
 import { isLocked, openedTo } from './stores.js';
 import type { Surroundings } from './surroundings.js';
@@ -112,31 +113,19 @@ function judge(
   const allowed = gained.filter((statement) => statement.allows && !(isVoid && isForEverybody(statement)));
   const open = isInside(raw.type, raw.change.after) ? [] : allowed.filter(isForEverybody);
   const drafts: Draft[] = [];
+  const report = (code: Code, title: SafeText, statements: readonly Statement[]) => {
+    if (statements.length > 0) drafts.push({ code, address, title, detail: evidence(statements) });
+  };
   if (open.length > 0) drafts.push({ ...openedTo(raw.type, say`everybody`), address, detail: evidence(open) });
   const rights = allowed.filter((statement) => !open.includes(statement) && givesOthersRights(statement));
-  if (rights.length > 0)
-    drafts.push({
-      code: 'QRV-IAM-WILDCARD',
-      address,
-      title: say`${path} gives the rights of any other role`,
-      detail: evidence(rights),
-    });
+  report('QRV-IAM-WILDCARD', say`${path} gives the rights of any other role`, rights);
   if (isOfNew({ raw, change }, around)) {
     const unlimited = allowed.filter(
       (statement) => isUnlimited(statement) && !open.includes(statement) && !rights.includes(statement),
     );
-    if (unlimited.length > 0)
-      drafts.push({
-        code: 'QRV-IAM-WILDCARD',
-        address,
-        title: say`${path} allows everything of a service, or everything`,
-        detail: evidence(unlimited),
-      });
+    report('QRV-IAM-WILDCARD', say`${path} allows everything of a service, or everything`, unlimited);
     const sweeping = allowed.filter((one) => reachesAllData(one) && !unlimited.includes(one) && !rights.includes(one));
-    if (sweeping.length > 0) {
-      const title = say`${path} may read, overwrite or delete all secrets or data of a service`;
-      drafts.push({ code: 'QRV-IAM-WILDCARD', address, title, detail: evidence(sweeping) });
-    }
+    report('QRV-IAM-WILDCARD', say`${path} may read, overwrite or delete all secrets or data of a service`, sweeping);
     return drafts;
   }
   if (KEY_TYPES.test(raw.type) && (policy.principalsChanged || policy.effect === 'broadened')) {
@@ -149,26 +138,13 @@ function judge(
     });
   }
   const denied = policy.gained.filter(({ allows }) => !allows);
-  if (denied.length > 0) {
-    drafts.push({
-      code: 'QRV-IAM-DENY-REMOVED',
-      address,
-      title: say`${path} no longer denies`,
-      detail: evidence(denied),
-    });
-  }
+  report('QRV-IAM-DENY-REMOVED', say`${path} no longer denies`, denied);
   const rest = allowed.filter(
     (one) => !open.includes(one) && !rights.includes(one) && !(change.kind === 'create' && isForPrivateAddresses(one)),
   );
   const wild = rest.filter((statement) => policy.wildcards.includes(statement));
-  if (wild.length > 0) {
-    const detail = evidence(wild);
-    drafts.push({ code: 'QRV-IAM-WILDCARD', address, title: say`${path} allows something new by a wildcard`, detail });
-  }
-  if (rest.length > wild.length) {
-    const title = say`${path} allows more than before`;
-    drafts.push({ code: 'QRV-IAM-BROADENED', address, title, detail: evidence(rest) });
-  }
+  report('QRV-IAM-WILDCARD', say`${path} allows something new by a wildcard`, wild);
+  if (rest.length > wild.length) report('QRV-IAM-BROADENED', say`${path} allows more than before`, rest);
   return drafts;
 }
 

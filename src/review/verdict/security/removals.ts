@@ -1,6 +1,6 @@
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
-import { listed, type SafeText, say } from '../../mask/safe-text.js';
+import { type SafeText, say } from '../../mask/safe-text.js';
 import { field } from '../../value/json.js';
 import { leavesOf } from '../../value/leaves.js';
 import type { Code } from '../catalogue.js';
@@ -132,10 +132,7 @@ export function detachedFindings(items: readonly Reviewed[], masker: Masker): Dr
       return ![...next.keys()].some((path) => `${path}.`.startsWith(`${guard}.`) || guard.startsWith(`${path}.`));
     });
     if (gone.length === 0) return [];
-    const title = say`its ${listed(
-      gone.map((guard) => masker.text(guard)),
-      3,
-    )} no longer applies`;
+    const title = say`its ${masker.list(gone, 3)} no longer applies`;
     return [{ code: 'QRV-GUARD-REMOVED', address: change.address, title }];
   });
 }

@@ -1,5 +1,5 @@
 import type { Reviewed } from '../../changes/resource-change.js';
-import type { PlanDocument, ResourceChange } from '../../plan/format.js';
+import { type PlanDocument, type ResourceChange, resourcesIn } from '../../plan/format.js';
 import { grantOf } from '../../semantic/iam/grants.js';
 import { field, isRecord, listField, stringField } from '../../value/json.js';
 import { anyMarked, markOf } from '../../value/marks.js';
@@ -204,13 +204,8 @@ function namesById(plan: PlanDocument): ReadonlyMap<string, string> {
     const account = stringField(identity, 'principal_id');
     if (account !== undefined && account !== '') names.set(account, name);
   };
-  const walk = (module: unknown): void => {
-    for (const resource of listField(module, 'resources')) {
-      add(stringField(resource, 'type') ?? '', field(resource, 'values'));
-    }
-    for (const child of listField(module, 'child_modules')) walk(child);
-  };
-  walk(field(field(plan.prior_state, 'values'), 'root_module'));
+  for (const resource of resourcesIn(field(plan.prior_state, 'values')))
+    add(stringField(resource, 'type') ?? '', field(resource, 'values'));
   for (const { type, change } of plan.resource_changes ?? [])
     add(type, isRecord(change.after) ? change.after : change.before);
   return names;

@@ -1,6 +1,6 @@
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
-import { listed, say } from '../../mask/safe-text.js';
+import { say } from '../../mask/safe-text.js';
 import { locationOf } from '../../semantic/network/locations.js';
 import { rulesOfResource } from '../../semantic/network/rules-of.js';
 import { field, isRecord, isUnset } from '../../value/json.js';
@@ -28,7 +28,7 @@ export function unknownFindings(items: readonly Reviewed[], around: Surroundings
       around.isWritten(raw, name) === true;
     const names = [...inFirewall(item, around), ...inSettings(item), ...unknownSafetyNets(item)].filter(isWritten);
     if (names.length === 0) return [];
-    const what = listed([...new Set(names)].map((name) => masker.text(name)));
+    const what = masker.list(new Set(names));
     return [
       {
         code: 'QRV-VALUE-UNKNOWN',

@@ -2,7 +2,7 @@
 
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
-import { listed, type SafeText, say } from '../../mask/safe-text.js';
+import { type SafeText, say } from '../../mask/safe-text.js';
 import { isIssuerCheck } from '../../mask/sensitive-attributes.js';
 import { textsIn } from '../../semantic/iam/grants.js';
 import { field, isRecord, isUnset, stringField } from '../../value/json.js';
@@ -38,11 +38,7 @@ export function accessFindings(
   ].map((found) => ({ ...found, address: item.change.address }));
 }
 
-const shown = (texts: readonly string[], masker: Masker) =>
-  listed(
-    texts.map((text) => masker.text(text)),
-    3,
-  );
+const shown = (texts: readonly string[], masker: Masker) => masker.list(texts, 3);
 
 function policyText({ raw, after, change }: Reviewed, around: Surroundings, masker: Masker): Draft[] {
   const path = stringField(after, 'path') ?? '';

@@ -30,7 +30,8 @@ describe('the steps of an apply', () => {
   it('keep all figures of a real upgrade when they are grouped', () => {
     const { moments } = reviewReal('lab-upgrade').quorum[0] ?? { moments: [] };
     const phases = phasesOf(moments);
-    expect(phases.reduce((sum, { length }) => sum + length, 0)).toBe(moments.length);
+    const steps = phases.map(({ what }) => Number(/\((\d+) steps\)$/.exec(what)?.[1] ?? 1));
+    expect(steps.reduce((sum, count) => sum + count, 0)).toBe(moments.length);
     expect(phases.map(({ voters }) => voters)).toEqual([3, 6, 5, 4, 3]);
   });
 });
