@@ -52,7 +52,7 @@ export function rolloutReport(record: RolloutRecord): RolloutReport {
     no_tolerance_ms: timeWithoutTolerance(membership, ended),
     unheard_ms: longestUnheard(membership, ended),
     risk_window: forward ? riskWindow(steps, ended) : null,
-    no_return: forward ? noReturn(membership, before, after) : null,
+    no_return: forward ? noReturn(membership, after) : null,
     steps,
     membership,
     canary: canary && reportCanary(canary),
@@ -130,8 +130,7 @@ function riskWindow(steps: readonly ReportedStep[], ended: number): ReportedWind
 }
 
 /** When a node of the new version was first seen as leader: after that, only a restore leads back. Null if none was. */
-function noReturn(moments: readonly MembershipMoment[], before: Release, after: Release): number | null {
-  if (before.version === null || before.version === after.version) return null;
+function noReturn(moments: readonly MembershipMoment[], after: Release): number | null {
   const first = moments.find(({ leader, nodes }) => {
     const version = nodes.find(({ id }) => id === leader)?.version ?? null;
     return version !== null && version === after.version;

@@ -1,8 +1,7 @@
 import { readPolicy } from '../../engine/formats/index.js';
 import type { EngineClient } from '../../engine/index.js';
-import { hexSha256 } from '../../lib/index.js';
 import { requestPath } from './api.js';
-import { type Fields, fields, NAME, requestFailure } from './check.js';
+import { type Fields, fields } from './check.js';
 import type { Constraints, Survey } from './survey.js';
 
 /*
@@ -40,13 +39,8 @@ export async function constraintProbe(
   rules: readonly Constraints[],
 ): Promise<(engine: EngineClient) => Promise<Passes>> {
   const text = rules.map(markerRule).join('\n');
-  const policy = `${NAME}-${hexSha256(text).slice(0, 16)}`;
-  await survey
-    .once(policy, () => survey.engine.policies.put(policy, text))
-    .catch((error: unknown) => {
-      const paths = rules.map(({ path }) => path);
-      throw requestFailure('a policy for its requests cannot be written:', error, ...paths);
-    });
+  const paths = rules.map(({ path }) => path);
+  const policy = await survey.identities.writeMarkerPolicy(text, paths);
   return async (engine) => {
     const client = await survey.identities.clientOf(engine, { policies: [policy] });
     return async (path, body) => {

@@ -180,6 +180,17 @@ export class Identities {
     ].map((path) => `access ${this.survey.namespace}${path}`);
   }
 
+  /** Writes a marker policy with the current release, once. @param paths stay out of errors @returns its name */
+  async writeMarkerPolicy(text: string, paths: readonly string[]): Promise<string> {
+    const policy = `${NAME}-${hexSha256(text).slice(0, 16)}`;
+    await this.survey
+      .once(policy, () => this.first.policies.put(policy, text))
+      .catch((error: unknown) => {
+        throw requestFailure('a policy for its requests cannot be written:', error, ...paths);
+      });
+    return policy;
+  }
+
   /** Prepares requests that show which of a holder's rules an engine applies. */
   async ruleProbe(holder: Holder): Promise<RuleProbe> {
     const { first, survey } = this;
@@ -187,12 +198,7 @@ export class Identities {
     if (patterns.length === 0) return async () => [];
     const granted = await this.capabilities(first, await this.clientOf(first, holder), patterns.map(pathMatching));
     const text = markerPolicy(new Map(patterns.map((pattern, at) => [pattern, granted[at] ?? []])));
-    const policy = `${NAME}-${hexSha256(text).slice(0, 16)}`;
-    await survey
-      .once(policy, () => first.policies.put(policy, text))
-      .catch((error: unknown) => {
-        throw requestFailure('a policy for its requests cannot be written:', error, ...patterns);
-      });
+    const policy = await this.writeMarkerPolicy(text, patterns);
     return async (engine, queries) => {
       const client = await this.clientOf(engine, { policies: [policy] });
       const applied: boolean[] = [];
