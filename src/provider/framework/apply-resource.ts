@@ -1,6 +1,5 @@
-import type { Attributes, ComputedOf } from '../../schema/resources/index.js';
+import type { Attributes } from '../../schema/resources/index.js';
 import { type CtyObject, isUnknown, type ProviderCalls } from '../protocol/index.js';
-import { PartialFailure } from './failure.js';
 import type { HandlerCall } from './handler-call.js';
 import type { Handlers } from './handlers.js';
 import type { ObjectSchema } from './object-schema.js';
@@ -44,37 +43,23 @@ export async function applyResource<A extends Attributes, TContext>(
     return reply(complete(schema, planned, computed));
   } catch (error) {
     call.fail(error, `${verb(prior, planned)} ${schema.name}${labelOf(prior)}`);
-    if (!prior) return reply(null);
-    const fresh = planned && error instanceof PartialFailure ? error.computed : {};
-    try {
-      return reply(overlay(schema, prior, fresh));
-    } catch (unfit) {
-      call.fail(unfit, `keeping what is known of ${schema.name}`);
-      return reply(prior);
-    }
+    return reply(prior);
   }
 }
 
 /** The planned object with the handler's computed values; everything else stays as planned. */
-function complete<A extends Attributes>(
-  schema: ObjectSchema<A>,
-  planned: CtyObject,
-  computed: Partial<ComputedOf<A>>,
-): Values {
-  const object = overlay(schema, planned, computed);
+function complete<A extends Attributes>(schema: ObjectSchema<A>, planned: CtyObject, computed: Values): Values {
+  const names = schema.entries.filter(({ attribute }) => attribute.kind === 'computed').map(({ name }) => name);
+  const surplus = Object.keys(computed).find((name) => !names.includes(name));
+  if (surplus !== undefined)
+    throw new Error(`${schema.name}.${surplus} is not computed; this is a bug of the provider`);
+  const given = Object.entries(computed).filter(([, value]) => value !== undefined);
+  const object: Values = { ...planned, ...Object.fromEntries(given) };
   const missing = Object.keys(object).filter((name) => isUnknown(object[name]));
   if (missing.length === 0) return object;
   throw new Error(
     `${schema.name} did what was asked but left ${missing.join(', ')} unknown; this is a bug of the provider`,
   );
-}
-
-function overlay<A extends Attributes>(schema: ObjectSchema<A>, object: CtyObject, computed: Values): Values {
-  const names = schema.entries.filter(({ attribute }) => attribute.kind === 'computed').map(({ name }) => name);
-  const surplus = Object.keys(computed).find((name) => !names.includes(name));
-  if (surplus !== undefined)
-    throw new Error(`${schema.name}.${surplus} is not computed; this is a bug of the provider`);
-  return { ...object, ...Object.fromEntries(Object.entries(computed).filter(([, value]) => value !== undefined)) };
 }
 
 function verb(prior: CtyObject | null, planned: CtyObject | null): string {

@@ -2,7 +2,6 @@ import { type Format, stateFormat, upgrade } from '../../schema/index.js';
 import type { Attributes, ResourceSchema } from '../../schema/resources/index.js';
 import type { ProviderCalls } from '../protocol/index.js';
 import { applyResource } from './apply-resource.js';
-import { diagnostic } from './failure.js';
 import { HandlerCall } from './handler-call.js';
 import type { Handlers, Resource } from './handlers.js';
 import { ObjectSchema } from './object-schema.js';
@@ -41,8 +40,7 @@ function assemble<A extends Attributes, TContext>(
     schema: terraformSchema(attributes, shapes, description, format.version),
     decode: (value) => schema.decode(value),
     absent: schema.encode(null),
-    validate: (request, context) =>
-      validateResource(schema, handlers, request, new HandlerCall(context, undefined, type)),
+    validate: (request, context) => validateResource(schema, request, new HandlerCall(context, undefined, type)),
     upgrade: (request, context) => upgradeResource(schema, format, request, new HandlerCall(context, undefined, type)),
     read: (request, context, provider) =>
       readResource(schema, handlers, request, new HandlerCall(context, provider, type)),
@@ -74,26 +72,15 @@ function refuseUnreachableUpdates<A extends Attributes, TContext>(
 
 type ValidateCall = ProviderCalls['ValidateResourceConfig'];
 
-/** Checks a configuration by its zod types, then by the handler, which only sees well-formed ones. */
-async function validateResource<A extends Attributes, TContext>(
+/** Checks a configuration by its zod types. */
+async function validateResource<A extends Attributes>(
   schema: ObjectSchema<A>,
-  handlers: Handlers<A, TContext>,
   request: ValidateCall['request'],
   call: HandlerCall<unknown>,
 ): Promise<ValidateCall['response']> {
   try {
     const config = schema.decode(request.config);
-    if (config) {
-      call.diagnostics.push(...schema.configIssues(config));
-      if (!call.failed) {
-        handlers.validate?.({
-          config: schema.plannedConfig(config),
-          error: (summary, detail, at = [] as never) =>
-            void call.diagnostics.push(diagnostic('ERROR', summary, detail, schema.steps(at))),
-          warn: (summary, detail = '') => void call.diagnostics.push(diagnostic('WARNING', summary, detail)),
-        });
-      }
-    }
+    if (config) call.diagnostics.push(...schema.configIssues(config));
   } catch (error) {
     call.fail(error, `validating ${schema.name}`);
   }

@@ -12,10 +12,6 @@ export class HandlerCall<TContext> {
     private readonly resource: string,
   ) {}
 
-  get failed(): boolean {
-    return this.diagnostics.some(({ severity }) => severity === 'ERROR');
-  }
-
   /** @throws the handler's error, or Interrupted. */
   run<T>(handler: (ctx: HandlerContext<TContext>) => T | Promise<T>): Promise<T> {
     return this.context.run(async (signal) =>

@@ -11,7 +11,7 @@ import type { Planned, PlannedMembers } from './planned.js';
 
 type Awaitable<T> = T | Promise<T>;
 
-/** Input of all handlers except `validate`. */
+/** Input of all handlers. */
 export interface HandlerContext<TContext> {
   /** The context that the provider's `configure` returned. */
   readonly provider: TContext;
@@ -32,8 +32,6 @@ export interface PlanHandlerContext<A extends Attributes, TContext> extends Hand
   readonly prior: StateOf<A> | null;
   /** The configuration, with defaults filled in. */
   readonly config: PlannedMembers<ConfigOf<A>>;
-  /** What would be planned without the handler: configuration, and the computed attributes of the prior state. */
-  readonly proposed: PlannedMembers<StateOf<A>>;
   /**
    * Plans the value of a computed attribute. Terraform plans a second time during apply, so the value may only depend
    * on what is known both times.
@@ -58,12 +56,6 @@ export type PlanOf<D extends { readonly attributes: Attributes }, TContext = unk
  * not the handler, decides which state Terraform keeps after it.
  */
 export interface Handlers<A extends Attributes, TContext> {
-  /** Refuses configurations that fit the zod types and are wrong all the same. Any value may still be unknown. */
-  validate?(input: {
-    readonly config: PlannedMembers<ConfigOf<A>>;
-    error(summary: string, detail: string, at?: AttributeAt<A>): void;
-    warn(summary: string, detail?: string): void;
-  }): void;
   /** Shapes the plan of a create or an update; see `PlanHandlerContext`. It refuses by throwing a QuorateError. */
   plan?(input: PlanHandlerContext<A, TContext>): Awaitable<void>;
   /** Throws to refuse a deletion at plan time, so that nothing else is destroyed either. */
@@ -76,7 +68,7 @@ export interface Handlers<A extends Attributes, TContext> {
   read(input: HandlerContext<TContext> & { readonly prior: StateOf<A> }): Promise<Partial<StateOf<A>> | null>;
   /**
    * Changes the object and returns the attributes that the plan left unknown. After an error the state keeps the prior
-   * configuration, so that the next plan tries again; `PartialFailure` adds the new values of computed attributes.
+   * configuration, so that the next plan tries again.
    */
   update?(
     input: HandlerContext<TContext> & {

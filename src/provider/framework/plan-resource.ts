@@ -70,7 +70,6 @@ class Draft<A extends Attributes> {
       ...base,
       prior,
       config: this.schema.plannedConfig(this.object),
-      proposed: this.schema.planned(this.object),
       set: (name, value) => {
         this.object[name] = value as CtyValue;
       },

@@ -1,4 +1,4 @@
-import { closeSync, constants, openSync, writeSync } from 'node:fs';
+import { constants, openSync, writeSync } from 'node:fs';
 import { visible } from '../../schema/index.js';
 
 /** Do not make it the controlling terminal, and never block: a terminal that nobody reads must not stop a deploy. */
@@ -25,11 +25,6 @@ export class Terminal {
       // The terminal went away or is full: the work continues without it.
       return false;
     }
-  }
-
-  close(): void {
-    if (typeof this.#file === 'number') closeSync(this.#file);
-    this.#file = null;
   }
 
   #open(): number | null {

@@ -52,7 +52,7 @@ describe('an interrupted deploy', () => {
     await expectToGoOn(relent);
   });
 
-  it('saves the error, prior members and fresh computed attributes while Terraform waits', async () => {
+  it('saves the error and the prior members while Terraform waits', async () => {
     const relent = project.order('hang-converge');
     const deploy = project.start('terraform', 'apply', '-auto-approve');
     await providerThatHangs();
@@ -60,7 +60,6 @@ describe('an interrupted deploy', () => {
     expect(await deploy.ended).toBe(1);
     const { text } = await project.terraform('state', 'show', 'quorate_group.group');
     expect(text).toMatch(/"a" = \{ thing_id = "aone-/);
-    expect(text).toContain('present = 1');
     await expectToGoOn(relent);
   });
 

@@ -51,9 +51,6 @@ describe('planning', () => {
     expect(exitCode).toBe(1);
     expect(text).toContain('with quorate_thing.thing["a"]');
     expect(text).toContain('Expected: a name is lower-case letters Received: "a-1" Fix: Rename the thing.');
-    project.settings({ names: ['a', 'b'] });
-    await project.prepare();
-    expect((await project.terraform('plan')).text).toContain('Received: 2 Fix: add or remove one.');
   });
 
   it('refuses to destroy a protected object before anything is destroyed', async () => {

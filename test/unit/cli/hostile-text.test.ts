@@ -64,7 +64,6 @@ test('each progress line reaches the terminal of Terraform as one visible line',
   writeFileSync(file, '');
   const terminal = new Terminal(() => file);
   terminal.progress(HOSTILE);
-  terminal.close();
   expect(readFileSync(file, 'utf8').replace(/\r\n$/, '')).not.toMatch(CONTROL);
 });
 

@@ -3,7 +3,6 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { PartialFailure } from '../../../../src/provider/framework/failure.js';
 import type { Resource } from '../../../../src/provider/framework/handlers.js';
 import { type HandlerContext, resourceDefiner } from '../../../../src/provider/framework/index.js';
 import { isUnknown } from '../../../../src/provider/protocol/index.js';
@@ -85,15 +84,10 @@ const thing: Resource<ToyWorld> = defineResource(toyThing).handledBy({
 const members = z.object({ members: z.record(z.string(), z.string()) });
 
 const group: Resource<ToyWorld> = defineResource(toyGroup).handledBy({
-  validate: ({ config, error }) => {
-    if (!isUnknown(config.members) && Object.keys(config.members).length === 2) {
-      error('An even group', 'Expected: 1, 3 or 5 members\nReceived: 2\nFix: add or remove one.', ['members']);
-    }
-  },
-  plan: ({ prior, config, proposed, set, unknown, warn }) => {
+  plan: ({ prior, config, set, unknown, warn }) => {
     if (prior && prior.name !== config.name) throw new Error('A group keeps its name');
     const wanted = isUnknown(config.members) ? [] : Object.keys(config.members);
-    const grown = prior && JSON.stringify(proposed.members) !== JSON.stringify(prior.members);
+    const grown = prior && JSON.stringify(config.members) !== JSON.stringify(prior.members);
     const lost = prior !== null && prior.present < wanted.length;
     if (lost) warn(`${prior.name} lost members`, `${prior.present} of ${wanted.length} are there.`);
     const change = !prior || grown || lost;
@@ -114,13 +108,7 @@ const group: Resource<ToyWorld> = defineResource(toyGroup).handledBy({
     if (!existsSync(file)) return null;
     return { present: Object.keys(members.parse(JSON.parse(readFileSync(file, 'utf8'))).members).length, steps: null };
   },
-  update: async (input) => {
-    try {
-      return await converge(input, input.config);
-    } catch (error) {
-      throw new PartialFailure(error, { present: 1 });
-    }
-  },
+  update: async (input) => converge(input, input.config),
   delete: async ({ prior, provider }) => {
     rmSync(fileOf(provider.root, 'groups', prior.id), { force: true });
     log(provider, `delete group ${prior.name}`);

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { PartialFailure } from '../../../../src/provider/framework/failure.js';
 import { UNKNOWN } from '../../../../src/provider/protocol/index.js';
 import { QuorateError } from '../../../../src/schema/index.js';
 import { boxProvider, CONFIG, PRIOR } from './harness.js';
@@ -26,15 +25,13 @@ describe('a create', () => {
     expect(lines).toEqual(['making box in here: grey, null']);
   });
 
-  it('keeps nothing in the state when it fails, even with computed values', async () => {
-    for (const error of [new Error('no quota'), new PartialFailure(new Error('no quota'), { id: 'box-7' })]) {
-      const { apply } = await boxProvider({ create: failing(error) });
-      const { state, diagnostics } = await apply(null, PLANNED);
-      expect(state).toBeNull();
-      expect(diagnostics).toMatchObject([
-        { severity: 'ERROR', summary: 'no quota', detail: 'This happened while creating test_box.' },
-      ]);
-    }
+  it('keeps nothing in the state when it fails', async () => {
+    const { apply } = await boxProvider({ create: failing(new Error('no quota')) });
+    const { state, diagnostics } = await apply(null, PLANNED);
+    expect(state).toBeNull();
+    expect(diagnostics).toMatchObject([
+      { severity: 'ERROR', summary: 'no quota', detail: 'This happened while creating test_box.' },
+    ]);
   });
 
   it('says which attribute a handler left unknown', async () => {
@@ -62,19 +59,12 @@ describe('an update', () => {
     ]);
   });
 
-  it('keeps fresh computed attributes beside the prior configuration', async () => {
-    const error = new PartialFailure(new Error('half done'), { count_seen: 2, notes: [{ text: 'half' }] });
-    const { apply } = await boxProvider({ update: failing(error) });
-    const { state } = await apply(PRIOR, CHANGED);
-    expect(state).toEqual({ ...PRIOR, label: null, count_seen: 2, notes: [{ text: 'half' }] });
-  });
-
-  it('keeps the prior state when the fresh attributes do not fit the schema', async () => {
-    for (const fresh of [{ count_seen: 'two' }, { name: 'taken over' }]) {
-      const { apply } = await boxProvider({ update: failing(new PartialFailure(new Error('half done'), fresh)) });
+  it('keeps the prior state when the result does not fit the schema', async () => {
+    for (const result of [{ count_seen: 'two' }, { count_seen: 2, name: 'taken over' }]) {
+      const { apply } = await boxProvider({ update: async () => result as never });
       const { state, diagnostics } = await apply(PRIOR, CHANGED);
       expect(state).toEqual({ ...PRIOR, label: null });
-      expect(diagnostics).toHaveLength(2);
+      expect(diagnostics).toHaveLength(1);
     }
   });
 

@@ -37,21 +37,4 @@ describe('validation', () => {
     expect((await validate({ name: UNKNOWN, parts: UNKNOWN })).diagnostics).toEqual([]);
     expect((await validate({ ...unknown, size: 1.5 })).diagnostics).toHaveLength(1);
   });
-
-  it("calls the handler only for well-formed configurations, and reports the handler's path", async () => {
-    let asked = 0;
-    const { validate } = await boxProvider({
-      validate: ({ config, error, warn }) => {
-        asked += 1;
-        warn('large');
-        error('too many', 'one', ['parts', Object.keys(config.parts)[0] ?? '']);
-      },
-    });
-    await validate({ ...CONFIG, name: 'x' });
-    expect(asked).toBe(0);
-    expect((await validate(CONFIG)).diagnostics).toMatchObject([
-      { severity: 'WARNING', summary: 'large' },
-      { severity: 'ERROR', attribute: { steps: [{ attribute_name: 'parts' }, { element_key_string: 'a' }] } },
-    ]);
-  });
 });

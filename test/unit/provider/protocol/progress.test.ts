@@ -17,14 +17,11 @@ describe('progress', () => {
     const terminal = new Terminal(() => file);
     terminal.progress('node a joined');
     terminal.progress('two\nlines ');
-    terminal.close();
     expect(readFileSync(file, 'utf8')).toBe('node a joined\r\ntwo lines\r\n');
   });
 
-  it('is dropped if there is no terminal, and after it was closed', () => {
+  it('is dropped if there is no terminal', () => {
     const terminal = new Terminal(() => path.join(dir, 'none'));
-    expect(() => terminal.progress('unseen')).not.toThrow();
-    terminal.close();
     expect(() => terminal.progress('unseen')).not.toThrow();
   });
 });
