@@ -10,7 +10,7 @@ import type { quorateCluster } from '../schema/resources/index.js';
 import { isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanOf } from './framework/index.js';
-import { isKnownAs, isUnknown, isWhollyKnown } from './protocol/index.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
 
 type Context = PlanOf<typeof quorateCluster, Deployment>;
 
@@ -119,11 +119,9 @@ export function noteEndpoint(provider: Deployment, environment: unknown, json: u
 }
 
 function credentialsOf({ seal }: Context['config']): string | undefined {
-  const isSeal = (value: typeof seal): value is ClusterSpec['seal'] => isWhollyKnown(value);
-  return isSeal(seal) ? seal.options['credentials_id'] : undefined;
+  return isKnownAs<ClusterSpec['seal']>(seal) ? seal.options['credentials_id'] : undefined;
 }
 
 function storageCredentialsOf({ snapshots }: Context['config']): string | undefined {
-  const isSchedule = (value: typeof snapshots): value is ClusterSpec['snapshots'] => isWhollyKnown(value);
-  return isSchedule(snapshots) ? snapshots?.storage?.credentials_id : undefined;
+  return isKnownAs<ClusterSpec['snapshots']>(snapshots) ? snapshots?.storage?.credentials_id : undefined;
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Attribute, Attributes, AttributeType, ConfigOf, StateOf } from '../../schema/resources/index.js';
+import { withAbsentMembers } from '../../schema/resources/index.js';
 import {
   type CtyObject,
   type CtyType,
@@ -120,19 +121,7 @@ export class ObjectSchema<A extends Attributes> {
 
 /** Replaces null, which stands for members that are not set: by the default, or by undefined for a zod optional. */
 function present(value: CtyValue, shape: AttributeType): unknown {
-  if (value === null || typeof value !== 'object' || isUnknown(value)) return value;
-  if (shape.kind === 'list') return Object.values(value).map((element) => present(element, shape.element));
-  const record = Object.entries(value as CtyObject);
-  if (shape.kind === 'map')
-    return Object.fromEntries(record.map(([key, inner]) => [key, present(inner, shape.element)]));
-  if (shape.kind !== 'object') return value;
-  return Object.fromEntries(
-    record.flatMap(([name, inner]) => {
-      const member = shape.members[name];
-      const filled = inner === null || !member ? member?.absent : present(inner, member.type);
-      return filled === undefined ? [] : [[name, filled]];
-    }),
-  );
+  return withAbsentMembers(value, shape, isUnknown);
 }
 
 function asObject(value: CtyValue): CtyObject | null {

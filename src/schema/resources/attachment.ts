@@ -1,16 +1,13 @@
 import * as z from 'zod';
-import { environmentName, machineId } from '../../protocol/index.js';
-import { computed, required, resourceSchema } from './attributes.js';
+import { machineId } from '../../protocol/index.js';
+import { computed, fixedEnvironment, required, resourceSchema } from './attributes.js';
 
 /**
  * One machine behind one balancer. It is a resource of its own, replaced with its machine, so that a new target is
  * attached before the cluster converges and the old one detached after it.
  */
 export const quorateAttachment = resourceSchema('quorate_attachment', 'A machine behind a load balancer.', {
-  environment: required(environmentName, {
-    requiresReplace: true,
-    description: 'Name of the environment that it belongs to.',
-  }),
+  environment: fixedEnvironment,
   load_balancer_id: required(z.string(), { requiresReplace: true, description: 'Balancer that sends it traffic.' }),
   machine_id: required(machineId, {
     requiresReplace: true,

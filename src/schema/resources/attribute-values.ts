@@ -11,7 +11,7 @@ type NamesOf<A extends Attributes, K extends AttributeKind> = {
 }[keyof A];
 
 /** Names of the attributes that only the provider sets. */
-export type ComputedName<A extends Attributes> = NamesOf<A, 'computed'> & string;
+type ComputedName<A extends Attributes> = NamesOf<A, 'computed'> & string;
 
 /** Names of the attributes to which a plan may give a value: defaults, where the configuration leaves them out. */
 export type PlannedName<A extends Attributes> = NamesOf<A, 'computed' | 'defaulted'> & string;
@@ -37,16 +37,17 @@ export function configSchema<A extends Attributes>(attributes: A): z.ZodType<Con
     .map(([name, { kind, type, default: value = null }]) => [
       name,
       z.preprocess(
-        (given) => filled(given, attributeTypeOf(type, name)),
+        (given) => withAbsentMembers(given, attributeTypeOf(type, name)),
         kind === 'required' ? type : type.nullish().transform((given) => given ?? value),
       ),
     ]);
   return z.object(Object.fromEntries(shape)) as z.ZodType<ConfigOf<A>>;
 }
 
-/** The value with the nested members that it leaves out. */
-function filled(value: unknown, type: AttributeType): unknown {
-  if (typeof value !== 'object' || value === null) return value;
+/** The value with the nested members that it leaves out. @param isOpaque whether an object is left as it is */
+export function withAbsentMembers(value: unknown, type: AttributeType, isOpaque?: (part: object) => boolean): unknown {
+  if (typeof value !== 'object' || value === null || isOpaque?.(value)) return value;
+  const filled = (part: unknown, shape: AttributeType) => withAbsentMembers(part, shape, isOpaque);
   const given = new Map<string, unknown>(Object.entries(value));
   if (type.kind === 'list') return [...given.values()].map((item) => filled(item, type.element));
   if (type.kind === 'map')

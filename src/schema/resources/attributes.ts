@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { environmentName } from '../../protocol/index.js';
 import type { Migration } from '../migrations/format.js';
 import { type AttributeType, attributeTypeOf } from './attribute-type.js';
 
@@ -71,6 +72,12 @@ function attribute<K extends AttributeKind, Z extends z.ZodType>(
   const { description = '', requiresReplace = false, anyLineEnds = false, fix = null } = options;
   return { kind, type, description, requiresReplace, default: value, anyLineEnds, fix };
 }
+
+/** The `environment` of an object that cannot move to another one. */
+export const fixedEnvironment = required(environmentName, {
+  requiresReplace: true,
+  description: 'Name of the environment that it belongs to.',
+});
 
 /** What a resource type looks like: the one source of its Terraform schema, its validation and its TypeScript types. */
 export interface ResourceSchema<A extends Attributes = Attributes> {

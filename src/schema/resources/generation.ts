@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId } from '../../protocol/index.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { imageDigest, machineId } from '../../protocol/index.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 const fixed = { requiresReplace: true };
 
@@ -12,7 +12,7 @@ export const quorateGeneration = resourceSchema(
   'quorate_generation',
   'Name and user data for one machine of another provider.',
   {
-    environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+    environment: fixedEnvironment,
     slot: required(z.string().regex(/^[a-z]+$/, 'a slot is named with lower-case letters'), {
       ...fixed,
       description: 'Position in the cluster; a machine is replaced, its slot stays.',

@@ -1,21 +1,14 @@
 import * as z from 'zod';
-import {
-  architecture,
-  clientListener,
-  environmentName,
-  imageDigest,
-  machineId,
-  nodeAddress,
-} from '../../protocol/index.js';
+import { architecture, clientListener, imageDigest, machineId, nodeAddress } from '../../protocol/index.js';
 import { clientTls, host, hostLogin } from '../host.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 
 const fixed = { requiresReplace: true };
 
 /** A machine inside a server that exists already. Only the server's name and login can change during its life. */
 export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine on an existing server.', {
-  environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+  environment: fixedEnvironment,
   slot: required(z.string(), {
     ...fixed,
     description: 'Position in the cluster; a machine is replaced, its slot stays.',

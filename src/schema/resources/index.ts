@@ -1,7 +1,7 @@
 export * from './attachment.js';
 export type { AttributeType, ObjectMember } from './attribute-type.js';
-export type { ComputedName, ComputedOf, ConfigOf, PlannedName, PlannedOf, StateOf } from './attribute-values.js';
-export { configSchema } from './attribute-values.js';
+export type { ComputedOf, ConfigOf, PlannedName, PlannedOf, StateOf } from './attribute-values.js';
+export { configSchema, withAbsentMembers } from './attribute-values.js';
 export {
   type Attribute,
   type Attributes,

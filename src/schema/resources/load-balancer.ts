@@ -1,14 +1,11 @@
 import * as z from 'zod';
-import { environmentName, tcpPort } from '../../protocol/index.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { tcpPort } from '../../protocol/index.js';
+import { computed, fixedEnvironment, optional, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 
 /** The local platform's balancer: layer 4, health checks, draining, fails open as a network load balancer does. */
 export const quorateLoadBalancer = resourceSchema('quorate_load_balancer', 'A load balancer of the local platform.', {
-  environment: required(environmentName, {
-    requiresReplace: true,
-    description: 'Name of the environment that it belongs to.',
-  }),
+  environment: fixedEnvironment,
   bind_address: optional(z.ipv4(), {
     requiresReplace: true,
     description: 'Loopback address to listen on; one is chosen when it is left out.',

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId } from '../../protocol/index.js';
+import { imageDigest, machineId } from '../../protocol/index.js';
 import { machineLimits } from '../host.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 /**
  * State of a machine as its platform reports it. `halted` is one that stopped together with most of its cluster: its
@@ -13,7 +13,7 @@ const fixed = { requiresReplace: true };
 
 /** One machine object of the local platform. Nothing about it changes during its life: a change is a new machine. */
 export const quorateMachine = resourceSchema('quorate_machine', 'A machine of the local platform.', {
-  environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+  environment: fixedEnvironment,
   role: required(z.enum(['member', 'seal']), {
     ...fixed,
     description: 'Whether it becomes a member of the cluster, or unseals one.',

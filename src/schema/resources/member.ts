@@ -1,13 +1,10 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, machineId, serverName } from '../../protocol/index.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { imageDigest, machineId, serverName } from '../../protocol/index.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 /** The enrollment of one machine: host key pinned, certificate signed, runtime configuration delivered. */
 export const quorateMember = resourceSchema('quorate_member', 'A machine enrolled to become a member.', {
-  environment: required(environmentName, {
-    requiresReplace: true,
-    description: 'Name of the environment that it belongs to.',
-  }),
+  environment: fixedEnvironment,
   machine_id: required(machineId, { requiresReplace: true, description: 'Machine to enroll.' }),
   address: required(z.string(), {
     requiresReplace: true,

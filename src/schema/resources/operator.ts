@@ -1,17 +1,13 @@
 import * as z from 'zod';
-import { environmentName } from '../../protocol/index.js';
 import { anySite } from '../site.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, resourceSchema } from './attributes.js';
 
 /** The SSH key with which deploys log in to an environment's machines. Its private half is in the credential store. */
 export const quorateOperator = resourceSchema(
   'quorate_operator',
   'The SSH key with which deploys log in to machines.',
   {
-    environment: required(environmentName, {
-      requiresReplace: true,
-      description: 'Name of the environment that it belongs to.',
-    }),
+    environment: fixedEnvironment,
     site: optional(anySite, { description: 'Where the machines run, if another provider creates them.' }),
     id: computed(z.string(), { description: 'Identity of the key.' }),
     public_key: computed(z.string(), { description: 'The public key in OpenSSH format.' }),

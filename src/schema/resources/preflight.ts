@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { architecture, environmentName, imageDigest } from '../../protocol/index.js';
+import { architecture, imageDigest } from '../../protocol/index.js';
 import { anySite } from '../site.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 /**
  * Checks that the account of a cloud has room and permission for a deploy, before the deploy creates anything there.
@@ -10,10 +10,7 @@ export const quoratePreflight = resourceSchema(
   'quorate_preflight',
   'Refuses a plan that the account has no quota or no permission for.',
   {
-    environment: required(environmentName, {
-      requiresReplace: true,
-      description: 'Name of the environment that it belongs to.',
-    }),
+    environment: fixedEnvironment,
     region: required(z.string(), { description: 'Region to check.' }),
     site: optional(anySite, { description: 'The site of the quorate_operator; without it, the account is on AWS.' }),
     instance_type: required(z.string(), { description: 'Type of the machines.' }),

@@ -1,14 +1,11 @@
 import * as z from 'zod';
-import { environmentName, imageDigest } from '../../protocol/index.js';
-import { computed, required, resourceSchema } from './attributes.js';
+import { imageDigest } from '../../protocol/index.js';
+import { computed, fixedEnvironment, required, resourceSchema } from './attributes.js';
 import { machineStatus } from './machine.js';
 
 /** The local platform's own transit server: a single engine that is not a member of any cluster. */
 export const quorateSeal = resourceSchema('quorate_seal', 'A transit seal server of the local platform.', {
-  environment: required(environmentName, {
-    requiresReplace: true,
-    description: 'Name of the environment that it belongs to.',
-  }),
+  environment: fixedEnvironment,
   kind: required(z.literal('transit'), {
     requiresReplace: true,
     description: 'What unseals: a transit secrets engine.',

@@ -1,13 +1,10 @@
 import * as z from 'zod';
-import { environmentName, imageDigest, sealSecretId, snapshotSchedule } from '../../protocol/index.js';
+import { imageDigest, sealSecretId, snapshotSchedule } from '../../protocol/index.js';
 import { host, sshHostKey } from '../host.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 const shared = {
-  environment: required(environmentName, {
-    requiresReplace: true,
-    description: 'Name of the environment that it belongs to.',
-  }),
+  environment: fixedEnvironment,
   host: required(host.extend({ host_key: sshHostKey }), { description: 'The server, and how deploys log in to it.' }),
   id: computed(z.string(), { description: 'The name of its account.' }),
   converged: computed(z.boolean(), { description: 'False if a refresh has found something to install again.' }),

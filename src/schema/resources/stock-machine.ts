@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { architecture, environmentName, imageDigest, machineId } from '../../protocol/index.js';
+import { architecture, imageDigest, machineId } from '../../protocol/index.js';
 import { provisioningStep } from '../image.js';
-import { computed, optional, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 const fixed = { requiresReplace: true };
 
@@ -10,7 +10,7 @@ export const quorateStockMachine = resourceSchema(
   'quorate_stock_machine',
   'A server of another provider, set up as a machine.',
   {
-    environment: required(environmentName, { ...fixed, description: 'Name of the environment that it belongs to.' }),
+    environment: fixedEnvironment,
     generation: required(machineId, {
       ...fixed,
       description: 'Id of the generation that the server was created with.',

@@ -1,17 +1,13 @@
 import * as z from 'zod';
-import { environmentName } from '../../protocol/index.js';
 import { anySite } from '../site.js';
-import { computed, required, resourceSchema } from './attributes.js';
+import { computed, fixedEnvironment, required, resourceSchema } from './attributes.js';
 
 /** Azure refuses to delete a locked policy, so a resource that tries to, like that of azurerm, blocks every destroy. */
 export const quorateStorageLock = resourceSchema(
   'quorate_storage_lock',
   'A retention policy that keeps a storage container with blobs from being deleted. A destroy leaves it.',
   {
-    environment: required(environmentName, {
-      requiresReplace: true,
-      description: 'Name of the environment that it belongs to.',
-    }),
+    environment: fixedEnvironment,
     site: required(anySite, { description: 'The site of the quorate_operator.' }),
     container: required(z.string(), { requiresReplace: true, description: 'Resource ID of the container.' }),
     days: required(z.number().int().min(0), {
