@@ -1,8 +1,5 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import path from 'node:path';
-import { Aspects, type ISynthesisSession, TerraformBackend, TerraformStack } from 'cdktf';
+import { Aspects, TerraformBackend, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
-import * as z from 'zod';
 import { REHEARSAL_SUFFIX } from '../schema/index.js';
 import type { Custody } from './custody.js';
 import { LocalPlatform } from './local/platform.js';
@@ -10,9 +7,7 @@ import type { Placement, PlacementRequest } from './placement.js';
 import type { Platform } from './platform.js';
 import { originalName } from './renamed.js';
 import { inProject } from './state-path.js';
-
-/** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
-const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
+import { forgetBackend, onSynthesis } from './synthesis.js';
 
 /** Environment of a stack. A rehearsal has a separate environment, so that it never touches the real one. */
 export function environmentOf(stack: TerraformStack, rehearsal: boolean): string {
@@ -38,17 +33,11 @@ export class RehearsalPlatform implements Platform {
     return this.rehearsed.custodyOf(asked);
   }
 
-  place(scope: Construct, { seal, snapshots, ...request }: PlacementRequest): Placement {
-    const placement = this.#local.place(scope, {
-      ...request,
-      seal: seal?.type === 'shamir' ? seal : undefined,
-      snapshots,
-    });
+  place(scope: Construct, { seal, ...request }: PlacementRequest): Placement {
+    const placement = this.#local.place(scope, { ...request, seal: seal?.type === 'shamir' ? seal : undefined });
     return { ...placement, storage: null };
   }
 }
-
-const backendRecord = z.object({ backend: z.object({ config: z.object({ path: z.string().nullish() }) }) });
 
 /** Keeps the Terraform state of a rehearsal in its environment directory, apart from the state of the real environment. */
 export class RehearsalState extends Construct {
@@ -56,12 +45,7 @@ export class RehearsalState extends Construct {
     super(scope, id);
     const stack = TerraformStack.of(this);
     if (rehearsal) Aspects.of(stack).add({ visit: (node) => node === stack && this.#moveState(stack) });
-    Object.defineProperty(this, CUSTOM_SYNTHESIS, {
-      value: {
-        onSynthesize: ({ manifest, outdir }: ISynthesisSession) =>
-          forgetOther(path.join(outdir, manifest.forStack(stack).workingDirectory), rehearsal),
-      },
-    });
+    onSynthesis(this, (dir) => forgetOther(dir, rehearsal));
   }
 
   #moveState(stack: TerraformStack): void {
@@ -76,9 +60,5 @@ export class RehearsalState extends Construct {
 
 /** Deletes the record of the last backend if it was the other one: Terraform would offer to copy its state. */
 function forgetOther(dir: string, rehearsal: boolean): void {
-  const file = path.join(dir, '.terraform', 'terraform.tfstate');
-  if (!existsSync(file)) return;
-  const remembered = backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8')));
-  const wasRehearsal = remembered.data?.backend.config.path?.includes(`${REHEARSAL_SUFFIX}/`) ?? false;
-  if (wasRehearsal !== rehearsal) rmSync(file);
+  forgetBackend(dir, ({ config }) => String(config?.['path']).includes(`${REHEARSAL_SUFFIX}/`) !== rehearsal);
 }

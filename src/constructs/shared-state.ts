@@ -1,10 +1,9 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import path from 'node:path';
 import {
   Aspects,
   HttpBackend,
   type HttpBackendConfig,
-  type ISynthesisSession,
   LocalBackend,
   TerraformBackend,
   TerraformLocal,
@@ -16,12 +15,9 @@ import { BACKEND_OVERRIDE } from '../schema/index.js';
 import { pinned } from './pinned.js';
 import { originalName } from './renamed.js';
 import { serveStateToCdktf } from './state-server.js';
-
-/** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
-const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
+import { forgetBackend, onSynthesis } from './synthesis.js';
 
 const context = z.object({ states: z.record(z.string(), z.unknown()) });
-const backendRecord = z.object({ backend: z.object({ type: z.string(), config: z.looseObject({}).nullish() }) });
 
 /**
  * Replaces the local backend of a stack whose state `quorate store move` has moved. Its `http` backend has no address:
@@ -46,22 +42,14 @@ export function useSharedState(scope: Construct, stack: TerraformStack): void {
       new HttpBackend(stack, { username: 'quorate' } as HttpBackendConfig);
     },
   });
-  Object.defineProperty(new Construct(scope, 'shared-state'), CUSTOM_SYNTHESIS, {
-    value: {
-      onSynthesize: ({ manifest, outdir }: ISynthesisSession) => {
-        const dir = path.join(outdir, manifest.forStack(stack).workingDirectory);
-        forgetOtherBackend(dir);
-        serveStateToCdktf(name, dir);
-      },
-    },
+  onSynthesis(new Construct(scope, 'shared-state'), (dir) => {
+    forgetOtherBackend(dir);
+    serveStateToCdktf(name, dir);
   });
 }
 
 /** Otherwise Terraform would offer to copy this checkout's old state over the shared one, or ask a server that has ended. */
 function forgetOtherBackend(dir: string): void {
   rmSync(path.join(dir, BACKEND_OVERRIDE), { force: true });
-  const file = path.join(dir, '.terraform', 'terraform.tfstate');
-  if (!existsSync(file)) return;
-  const { type, config } = backendRecord.safeParse(JSON.parse(readFileSync(file, 'utf8'))).data?.backend ?? {};
-  if (type === 'local' || (type === 'http' && config?.['address'])) rmSync(file);
+  forgetBackend(dir, ({ type, config }) => type === 'local' || (type === 'http' && Boolean(config?.['address'])));
 }

@@ -1,13 +1,13 @@
 // Stacks name their local state `../../../.quorate/…`. That is in the project only while `output` is one directory deep.
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import { Annotations, App, Aspects, LocalBackend, type TerraformStack } from 'cdktf';
 import type { IConstruct } from 'constructs';
 import * as z from 'zod';
+import { forgetBackend } from './synthesis.js';
 
 const TO_PROJECT = '../../../';
 const local = z.object({ terraform: z.object({ backend: z.object({ local: z.object({ path: z.string() }) }) }) });
-const backendRecord = z.object({ backend: z.object({ config: z.object({ path: z.string() }) }) });
 
 /** The path of a local backend; undefined for any other construct. */
 export function localStatePath(node: IConstruct): string | undefined {
@@ -40,10 +40,6 @@ export function inProject(stack: TerraformStack, path: string): string {
     return path;
   }
   // Otherwise Terraform would refuse the changed backend.
-  const record = join(dir, '.terraform', 'terraform.tfstate');
-  const recorded = existsSync(record)
-    ? backendRecord.safeParse(JSON.parse(readFileSync(record, 'utf8'))).data
-    : undefined;
-  if (recorded?.backend.config.path === path) rmSync(record);
+  forgetBackend(dir, ({ config }) => config?.['path'] === path);
   return relative(dir, meant);
 }

@@ -1,15 +1,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { Annotations, App, type ISynthesisSession, TerraformProvider, TerraformStack } from 'cdktf';
+import { Annotations, App, TerraformProvider, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { mirrorObstacle, type ProviderPackage, providerPackage, writeImpliedMirror } from '../../distribution/index.js';
 import { PROVIDER } from '../../schema/resources/index.js';
 import type { NamesOf } from '../options/names.js';
 import { withOptionWarnings } from '../options/unknown.js';
+import { onSynthesis } from '../synthesis.js';
 import { REGISTRY, type RequiredProvider, renderLockFile } from './lock-file.js';
 
-/** cdktf's hook for constructs that write files during synthesis; `cdktn` has the same. */
-const CUSTOM_SYNTHESIS = Symbol.for('cdktf/customSynthesis');
 const LOCK_FILE = '.terraform.lock.hcl';
 
 /** Properties of the provider. */
@@ -57,9 +56,7 @@ export class QuorateProvider extends TerraformProvider {
     this.#projectDir = path.resolve(props.projectDir ?? '.');
     const stack = TerraformStack.of(this);
     this.#lockFile = props.lockFile ?? path.join(this.#projectDir, 'stacks', `${stack.node.id}.terraform.lock.hcl`);
-    Object.defineProperty(this, CUSTOM_SYNTHESIS, {
-      value: { onSynthesize: (session: ISynthesisSession) => this.#layBesideStack(session) },
-    });
+    onSynthesis(this, (dir) => this.#layBesideStack(dir));
     withOptionWarnings(this, 'QuorateProvider', props, OPTIONS, () => undefined);
     const obstacle = mirrorObstacle(process.env);
     if (obstacle) Annotations.of(this).addWarning(obstacle);
@@ -76,9 +73,7 @@ export class QuorateProvider extends TerraformProvider {
     return this.synthesizeAttributes();
   }
 
-  #layBesideStack(session: ISynthesisSession): void {
-    const { workingDirectory } = session.manifest.forStack(TerraformStack.of(this));
-    const dir = path.join(session.outdir, workingDirectory);
+  #layBesideStack(dir: string): void {
     writeImpliedMirror(dir, this.#package);
 
     const lockFile = path.join(dir, LOCK_FILE);
