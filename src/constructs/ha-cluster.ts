@@ -21,6 +21,7 @@ import type { HaClusterProps } from './ha-cluster-props.js';
 import { hookOf } from './hook.js';
 import { baseSystemOf, imageOptions } from './image.js';
 import { QuorateCluster } from './l1/index.js';
+import { MEMBERS } from './members.js';
 import { CLUSTER_OPTIONS } from './options/cluster.js';
 import { withOptionWarnings } from './options/unknown.js';
 import { pinned } from './pinned.js';
@@ -177,7 +178,7 @@ export class HaCluster extends Construct {
       deletionProtection: !rehearsal && (props.deletionProtection ?? true),
       dependsOn: placement.dependsOn,
     });
-    cluster.addOverride('members', placement.members);
+    cluster.addOverride('members', MEMBERS);
     const url = clientTls?.url ?? `https://${names[0] ?? address}:${port}`;
     return { address, url, cluster: pinned(cluster, 'cluster') };
   }

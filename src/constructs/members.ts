@@ -12,20 +12,15 @@ const SAME = ['machine_id', 'address', 'slot', 'zone', 'image'].map((name) => `$
 export const MEMBERS = `\${{ for slot, m in quorate_member.members : slot => { ${SAME}, version = m.engine_version } }}`;
 
 /**
- * That block of enrolments, for machines that are resources of Quorate. The caller gives it its `for_each`.
+ * That block of enrolments. The caller gives it its `for_each`.
  *
  * @param own returns the expression for an attribute of each one's machine
  */
 export function enrolments(
   scope: Construct,
-  {
-    environment,
-    engineVersion,
-    clusterName,
-    names,
-  }: Pick<PlacementRequest, 'environment' | 'engineVersion' | 'clusterName' | 'names'>,
+  { environment, engineVersion, clusterName, names }: PlacementRequest,
   balancerAddress: string | undefined,
-  own: (attribute: string) => string,
+  own: (attribute: 'id' | 'address' | 'slot' | 'zone' | 'image') => string,
 ): QuorateMember {
   const members = new QuorateMember(scope, 'members', {
     environment,

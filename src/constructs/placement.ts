@@ -70,8 +70,6 @@ export interface Placement {
   readonly address: string;
   /** Whether `address` is only that of one of the servers, each of which clients can use. @default false */
   readonly hasNoBalancer?: boolean;
-  /** Terraform expression for the members by slot. */
-  readonly members: string;
   readonly seal: ClusterProps['seal'];
   /** The seal that the cluster had before a migration to Shamir; undefined if there is none. */
   readonly formerSeal?: ClusterProps['seal'] | undefined;

@@ -4,10 +4,10 @@ import { LaunchTemplate } from '@cdktf/provider-aws/lib/launch-template/index.js
 import { DataResource, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { type IdentitySeed, OWN_DIGITS } from '../../schema/index.js';
-import { QuorateImage, QuorateMember } from '../l1/index.js';
-import { MEMBERS, REPLACED } from '../members.js';
+import { QuorateImage } from '../l1/index.js';
+import { enrolments } from '../members.js';
 import { pinned } from '../pinned.js';
-import type { ImageProps } from '../placement.js';
+import type { ImageProps, PlacementRequest } from '../placement.js';
 import type { BuilderProps, VolumeProps } from './platform-props.js';
 
 /** Root device of Debian's images. */
@@ -15,27 +15,17 @@ const ROOT_DEVICE = '/dev/xvda';
 
 /** @internal */
 interface MachinesProps {
-  readonly environment: string;
-  readonly clusterName: string;
   /** For each slot, the index of its subnet in `subnetIds`. */
   readonly indexes: Readonly<Record<string, number>>;
   readonly subnetIds: readonly string[];
-  readonly image: string;
   /** AMI to boot; if undefined, the AMI is looked up by its tag `quorate:image`, which holds the image's digest. */
   readonly ami: string | undefined;
-  readonly engineVersion: string;
   readonly instanceType: string;
   readonly volume: VolumeProps;
   readonly securityGroupId: string;
   readonly profileName: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly balancerAddress: string;
-  readonly names: readonly string[];
-  /**
-   * Whether the load balancer connects to another port, for the certificate of these names. A change replaces the
-   * machines, because running ones would get clients there before they listen.
-   */
-  readonly isNamed: boolean;
   /** User data of the instances. */
   readonly userData: string;
   /** The part of the user data whose change replaces a machine. Other changes are delivered to running machines. */
@@ -54,54 +44,46 @@ interface MachinesProps {
  *
  * @internal
  */
-export class AwsMachines {
-  readonly instances: Instance;
-  /** Terraform expression for the `members` of `quorate_cluster`, by slot. */
-  readonly members: string;
+export function awsMachines(scope: Construct, request: PlacementRequest, props: MachinesProps): void {
+  const { environment } = request;
+  const { tags } = props;
+  const image = request.image.digest;
+  const ami = props.ami ?? lookedUp(scope, image);
+  const template = pinned(launchTemplate(scope, environment, props), 'machines');
+  // With a certificate for the stack's names, the load balancer connects to another port. A change replaces the
+  // machines, because running ones would get clients there before they listen.
+  const birth = pinned(
+    new DataResource(scope, 'birth', { input: request.isNamed ? { ...props.birth, named: true } : props.birth }),
+    'birth',
+  );
+  const instances = new Instance(scope, 'machines', {
+    ami,
+    launchTemplate: { id: template.id, version: Token.asString(template.latestVersion) },
+    subnetId: '${each.value}',
+    userData: props.userData,
+    userDataReplaceOnChange: true,
+    disableApiTermination: true,
+    dependsOn: props.dependsOn,
+    tags: { ...tags, Name: `${environment}-\${each.key}`, 'quorate:slot': '${each.key}', 'quorate:image': image },
+    lifecycle: {
+      createBeforeDestroy: true,
+      ignoreChanges: ['user_data'],
+      replaceTriggeredBy: [`${birth.terraformResourceType}.${birth.friendlyUniqueId}`],
+    },
+  });
+  pinned(instances, 'machines');
+  const subnets = Object.entries(props.indexes).map(([slot, index]) => [slot, props.subnetIds[index] ?? '']);
+  instances.addOverride('for_each', Object.fromEntries(subnets));
 
-  constructor(scope: Construct, props: MachinesProps) {
-    const { environment, image, tags } = props;
-    const ami = props.ami ?? lookedUp(scope, image);
-    const template = pinned(launchTemplate(scope, props), 'machines');
-    const birth = pinned(
-      new DataResource(scope, 'birth', { input: props.isNamed ? { ...props.birth, named: true } : props.birth }),
-      'birth',
-    );
-    const instances = new Instance(scope, 'machines', {
-      ami,
-      launchTemplate: { id: template.id, version: Token.asString(template.latestVersion) },
-      subnetId: '${each.value}',
-      userData: props.userData,
-      userDataReplaceOnChange: true,
-      disableApiTermination: true,
-      dependsOn: props.dependsOn,
-      tags: { ...tags, Name: `${environment}-\${each.key}`, 'quorate:slot': '${each.key}', 'quorate:image': image },
-      lifecycle: {
-        createBeforeDestroy: true,
-        ignoreChanges: ['user_data'],
-        replaceTriggeredBy: [`${birth.terraformResourceType}.${birth.friendlyUniqueId}`],
-      },
-    });
-    this.instances = pinned(instances, 'machines');
-    const subnets = Object.entries(props.indexes).map(([slot, index]) => [slot, props.subnetIds[index] ?? '']);
-    instances.addOverride('for_each', Object.fromEntries(subnets));
-
-    const members = new QuorateMember(scope, 'members', {
-      environment,
-      machineId: `\${each.key}-\${substr(each.value.id, -${OWN_DIGITS}, ${OWN_DIGITS})}`,
-      address: '${each.value.private_ip}',
-      slot: '${each.key}',
-      zone: '${each.value.availability_zone}',
-      image,
-      engineVersion: props.engineVersion,
-      clusterName: props.clusterName,
-      balancerAddress: props.balancerAddress,
-      ...(props.names.length > 0 && { names: [...props.names] }),
-      ...REPLACED,
-    });
-    pinned(members, 'members').addOverride('for_each', '${aws_instance.machines}');
-    this.members = MEMBERS;
-  }
+  const own = {
+    id: `\${each.key}-\${substr(each.value.id, -${OWN_DIGITS}, ${OWN_DIGITS})}`,
+    address: '${each.value.private_ip}',
+    slot: '${each.key}',
+    zone: '${each.value.availability_zone}',
+    image,
+  };
+  const members = enrolments(scope, request, props.balancerAddress, (attribute) => own[attribute]);
+  members.addOverride('for_each', '${aws_instance.machines}');
 }
 
 function lookedUp(scope: Construct, image: string): string {
@@ -116,10 +98,10 @@ function lookedUp(scope: Construct, image: string): string {
   return pinned(ami, 'image').id;
 }
 
-function launchTemplate(scope: Construct, props: MachinesProps): LaunchTemplate {
+function launchTemplate(scope: Construct, environment: string, props: MachinesProps): LaunchTemplate {
   const { size = 50, iops = 3000, throughput = 125 } = props.volume;
   return new LaunchTemplate(scope, 'template', {
-    namePrefix: `quorate-${props.environment}-`,
+    namePrefix: `quorate-${environment}-`,
     instanceType: props.instanceType,
     iamInstanceProfile: { name: props.profileName },
     vpcSecurityGroupIds: [props.securityGroupId],

@@ -19,7 +19,7 @@ import { Balancer, privateName } from './balancer.js';
 import { type BucketProps, copyToAccount, protectedBucket, protectFormerBucket } from './bucket.js';
 import { connect } from './connect.js';
 import { protectedKey, protectFormerKey, replicaOf } from './key.js';
-import { AwsMachines, bakedImage, userData } from './machines.js';
+import { awsMachines, bakedImage, userData } from './machines.js';
 import { Bounded, NodeRole } from './node-role.js';
 import type { AwsPlatformProps } from './platform-props.js';
 import { clusterAwsProvider } from './provider.js';
@@ -126,7 +126,7 @@ export class AwsPlatform implements Platform {
       ...(stores.audit && { audit: bucketName(keys, 'audit') }),
     };
     const around = { ...connected, node, address, tags, sealKey: seal.keyId, names };
-    const { members } = this.#machines(scope, request, around);
+    this.#machines(scope, request, around);
     const attachments = [balancer.attach()];
     if (facade) attachments.push(new Balancer(scope, { ...entrance, ...facade, isPublic: true }).attach());
     alarms(scope, {
@@ -137,11 +137,11 @@ export class AwsPlatform implements Platform {
       snapshotSeconds: request.snapshots?.period,
       topicArn: this.props.alarmTopicArn,
     });
-    return { address, members, seal: seal.stanza, ...stores, dependsOn: attachments };
+    return { address, seal: seal.stanza, ...stores, dependsOn: attachments };
   }
 
-  #machines(scope: Construct, request: PlacementRequest, around: Surroundings): AwsMachines {
-    const { environment, clusterName, slots, image } = request;
+  #machines(scope: Construct, request: PlacementRequest, around: Surroundings): void {
+    const { environment, slots, image } = request;
     const { region, instanceType = INSTANCE_TYPES[this.architecture], volume = {} } = this.props;
     const { access, tunnel, ways, made, networks, node, address, tags } = around;
     const { subnetIds } = around.network;
@@ -169,22 +169,16 @@ export class AwsPlatform implements Platform {
       dependsOn: ways,
     };
     const preflight = this.#preflight(scope, request, around);
-    return new AwsMachines(scope, {
-      environment,
-      clusterName,
+    awsMachines(scope, request, {
       indexes: Object.fromEntries(slots.map((slot, index) => [slot, index % this.zones.length])),
       subnetIds,
-      image: image.digest,
       ami: this.props.builder && bakedImage(scope, image, this.props.builder, builderHome),
-      engineVersion: request.engineVersion,
       instanceType,
       volume,
       securityGroupId: access.members.id,
       profileName: node.profile.name,
       tags,
       balancerAddress: address,
-      names: request.names,
-      isNamed: request.isNamed,
       // Terraform destroys in reverse order, so a machine can still reach all of these while it leaves the cluster.
       dependsOn: [preflight, ...made, ...ways, ...node.permissions],
       userData: userData({ ...seed, slot: '${each.key}', access: { ...networks, operator_key: operator.publicKey } }),

@@ -99,7 +99,7 @@ export class AzurePlatform extends CloudPlatform {
       identities: [agent, engine].map(idOf),
     };
     const clientOf = (one: TerraformResource) => one.getStringAttribute('client_id');
-    const machines = stockMachines(scope, request, {
+    stockMachines(scope, request, {
       site,
       address: balancer.address,
       identity: {
@@ -117,7 +117,8 @@ export class AzurePlatform extends CloudPlatform {
         }),
       dependsOn: [...network.made, ...security.rules, balancer.rule, ...key.made, ...(copies?.made ?? [])],
     });
-    return { ...machines, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
+    const storage = copies?.storage ?? snapshots?.storage ?? null;
+    return { address: balancer.address, seal: key.seal, storage, dependsOn: [] };
   }
 
   #machine(

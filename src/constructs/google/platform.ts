@@ -115,7 +115,7 @@ export class GooglePlatform extends CloudPlatform {
       diskSize: diskSize ?? preflight.getNumberAttribute('disk_size'),
     };
     const passes = { address, port, node_port: request.isNamed ? PORTS.named : PORTS.api };
-    const machines = stockMachines(scope, request, {
+    stockMachines(scope, request, {
       site,
       address,
       identity: {
@@ -133,7 +133,7 @@ export class GooglePlatform extends CloudPlatform {
         }),
       dependsOn: [...network.made, ...firewall, rule, impersonation, ...key.made, ...(copies?.made ?? [])],
     });
-    return { ...machines, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
+    return { address, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
   }
 
   #machine(

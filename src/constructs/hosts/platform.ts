@@ -17,7 +17,7 @@ import { checked } from '../checked.js';
 import type { Custody } from '../custody.js';
 import type { Entry } from '../entry.js';
 import { QuorateHostedMachine, QuorateImage, type QuorateMember, QuorateOperator, QuorateSlots } from '../l1/index.js';
-import { enrolments, MEMBERS, REPLACED } from '../members.js';
+import { enrolments, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { type Access, accessOf, namedCustody, sealsOf } from '../self-managed.js';
@@ -111,7 +111,6 @@ export class HostsPlatform implements Platform {
       address: this.#entry?.address ?? addressOf(lowestHost(hosts)),
       clientTls,
       hasNoBalancer: this.#entry === undefined,
-      members: MEMBERS,
       hosts: Token.asAny(`\${{ for slot, h in ${bySlot} : slot => { ${ADDRESSES} } }}`),
       ...sealsOf(request),
       storage,

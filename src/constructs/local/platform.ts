@@ -1,65 +1,13 @@
-import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { releaseOfFile, systemFor } from '../../engine/index.js';
 import { machineLimits, ownArchitecture, PORTS, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import { Custody } from '../custody.js';
 import { QuorateAttachment, QuorateImage, QuorateLoadBalancer, QuorateMachine, QuorateSeal } from '../l1/index.js';
-import { enrolments, MEMBERS, REPLACED } from '../members.js';
+import { enrolments, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { Seal } from '../seal.js';
-
-/** Properties that all machines of a cluster share. */
-interface LocalMachinesProps {
-  readonly environment: string;
-  readonly clusterName: string;
-  /** Zone of each slot. */
-  readonly zones: Readonly<Record<string, string>>;
-  readonly image: string;
-  readonly engineVersion: string;
-  readonly names: readonly string[];
-  readonly balancer: QuorateLoadBalancer;
-  readonly dependsOn: TerraformResource[];
-  readonly limits: { readonly memory: number; readonly cpus: number } | undefined;
-}
-
-/** One machine, one enrollment and one load balancer attachment per slot, each a block with `for_each`. */
-class LocalMachines {
-  readonly attachments: QuorateAttachment;
-  /** Terraform expression for the `members` of `quorate_cluster`, by slot. */
-  readonly members: string;
-
-  constructor(scope: Construct, props: LocalMachinesProps) {
-    const { environment, image, balancer } = props;
-    const machines = new QuorateMachine(scope, 'machines', {
-      environment,
-      role: 'member',
-      slot: '${each.key}',
-      zone: '${each.value}',
-      image,
-      ...(props.limits && { limits: props.limits }),
-      dependsOn: props.dependsOn,
-      ...REPLACED,
-    });
-    pinned(machines, 'machines').addOverride('for_each', props.zones);
-    const each = `${machines.terraformResourceType}.machines`;
-    const own = (attribute: string) => `\${${each}[each.key].${attribute}}`;
-
-    const members = enrolments(scope, props, balancer.address, own);
-    members.addOverride('for_each', `\${${each}}`);
-    this.members = MEMBERS;
-
-    this.attachments = new QuorateAttachment(scope, 'attachments', {
-      environment,
-      loadBalancerId: balancer.id,
-      machineId: own('id'),
-      address: own('address'),
-      ...REPLACED,
-    });
-    pinned(this.attachments, 'attachments').addOverride('for_each', `\${${each}}`);
-  }
-}
 
 /** Properties of the local platform. */
 export interface LocalPlatformProps {
@@ -130,7 +78,7 @@ export class LocalPlatform implements Platform {
 
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
-    const { environment, clusterName, engineVersion } = request;
+    const { environment } = request;
     if (systemFor(this.imageForm) === 'darwin') assertRunsOnMac(request);
     const image = pinned(new QuorateImage(scope, 'image', { ...request.image, environment }), 'image');
     const balancer = new QuorateLoadBalancer(scope, 'balancer', {
@@ -140,27 +88,45 @@ export class LocalPlatform implements Platform {
       ...(request.port === PORTS.api ? {} : { port: request.port }),
       ...(request.isNamed && { named: true }),
     });
-    const { digest } = request.image;
-    const machines = new LocalMachines(scope, {
-      environment,
-      clusterName,
-      zones: request.zones,
-      image: digest,
-      engineVersion,
-      names: request.names,
-      balancer: pinned(balancer, 'balancer'),
-      dependsOn: [image],
-      limits: this.#limits,
-    });
-    const stanza = (seal: Seal) => sealOf(scope, environment, seal, digest, image);
+    const attachments = this.#machines(scope, request, pinned(balancer, 'balancer'), image);
+    const stanza = (seal: Seal) => sealOf(scope, environment, seal, request.image.digest, image);
     return {
       address: balancer.address,
-      members: machines.members,
       seal: stanza(request.seal ?? Seal.transit()),
       formerSeal: request.seal?.former && stanza(request.seal.former),
       storage: request.snapshots?.storage ?? null,
-      dependsOn: [machines.attachments],
+      dependsOn: [attachments],
     };
+  }
+
+  /** One machine, one enrollment and one attachment per slot, each a block with `for_each`. Returns the attachments. */
+  #machines(scope: Construct, request: PlacementRequest, balancer: QuorateLoadBalancer, image: QuorateImage) {
+    const { environment } = request;
+    const machines = new QuorateMachine(scope, 'machines', {
+      environment,
+      role: 'member',
+      slot: '${each.key}',
+      zone: '${each.value}',
+      image: request.image.digest,
+      ...(this.#limits && { limits: this.#limits }),
+      dependsOn: [image],
+      ...REPLACED,
+    });
+    pinned(machines, 'machines').addOverride('for_each', request.zones);
+    const each = `${machines.terraformResourceType}.machines`;
+    const own = (attribute: string) => `\${${each}[each.key].${attribute}}`;
+
+    enrolments(scope, request, balancer.address, own).addOverride('for_each', `\${${each}}`);
+
+    const attachments = new QuorateAttachment(scope, 'attachments', {
+      environment,
+      loadBalancerId: balancer.id,
+      machineId: own('id'),
+      address: own('address'),
+      ...REPLACED,
+    });
+    pinned(attachments, 'attachments').addOverride('for_each', `\${${each}}`);
+    return attachments;
   }
 }
 

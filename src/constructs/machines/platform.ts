@@ -50,13 +50,13 @@ export class MachinesPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { entry, stateCommand, consoleCommand, machine } = this.props;
-    const machines = stockMachines(scope, request, {
+    stockMachines(scope, request, {
       site: { type: 'machines', stateCommand, consoleCommand },
       address: entry.address,
       identity: { ...entry.seedFor(request), access: this.#access },
       packages: entry.packages,
       machine: (own, asked) => machine(own, asked),
     });
-    return { ...machines, ...sealsOf(request), storage: request.snapshots?.storage ?? null, dependsOn: [] };
+    return { address: entry.address, ...sealsOf(request), storage: request.snapshots?.storage ?? null, dependsOn: [] };
   }
 }

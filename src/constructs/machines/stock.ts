@@ -2,9 +2,9 @@ import { Fn, Lazy, TerraformLocal, TerraformResource } from 'cdktf';
 import { Construct } from 'constructs';
 import type { IdentitySeed, ProvisioningStep } from '../../schema/index.js';
 import { QuorateGeneration, QuorateImage, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
-import { enrolments, MEMBERS, REPLACED } from '../members.js';
+import { enrolments, REPLACED } from '../members.js';
 import { pinned } from '../pinned.js';
-import type { Placement, PlacementRequest } from '../placement.js';
+import type { PlacementRequest } from '../placement.js';
 import type { Access } from '../self-managed.js';
 import type { MachineAnswer, MachineRequest } from './props.js';
 import { addressOf, argumentsOf, replacedWith, resourcesIn } from './replaced.js';
@@ -30,11 +30,7 @@ interface Servers {
 }
 
 /** Declares a server for each slot, its setup over SSH, and its enrollment. */
-export function stockMachines(
-  scope: Construct,
-  request: PlacementRequest,
-  servers: Servers,
-): Pick<Placement, 'address' | 'members'> {
+export function stockMachines(scope: Construct, request: PlacementRequest, servers: Servers): void {
   const { environment, image } = request;
   const { site, address, dependsOn = [] } = servers;
   if (image.base) {
@@ -55,7 +51,6 @@ export function stockMachines(
     'for_each',
     Object.fromEntries(machines.map(([slot, machine]) => [slot, `\${${addressOf(machine)}}`])),
   );
-  return { address, members: MEMBERS };
 }
 
 /** Each slot has resources of its own, so that a server that cannot be created holds up no other. */
