@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { isRateLimited, refreshReleaseData } from '../engine/index.js';
-import { type CommandIO, privateCaFix, processIO } from '../lib/index.js';
+import { type CommandIO, decodeText, privateCaFix, processIO } from '../lib/index.js';
 import { NEWEST_TESTED, shippedReleaseData, supportedMinorOf, supportGap } from '../schema/index.js';
 import { outputOf } from '../terraform/synthesis.js';
 import { ask } from './confirm.js';
@@ -204,7 +204,7 @@ function missingConfiguration(program: string, style: ProjectStyle, onlyProd: bo
 }
 
 function programFileOf(cwd: string): string | undefined {
-  return /[\w./-]+\.[cm]?[jt]s\b/.exec(readFileSync(join(cwd, 'cdktf.json'), 'utf8'))?.[0];
+  return /[\w./-]+\.[cm]?[jt]s\b/.exec(decodeText(readFileSync(join(cwd, 'cdktf.json'))))?.[0];
 }
 
 /** An existing app may have its program and its output in other directories. */
@@ -219,7 +219,7 @@ function pathsOf(cwd: string): Pick<ProjectStyle, 'stacks' | 'output'> {
 /** Text of the program that cdktf.json starts; empty if it cannot be told from the command. */
 function programOf(cwd: string): string {
   const file = programFileOf(cwd);
-  return file !== undefined && existsSync(join(cwd, file)) ? readFileSync(join(cwd, file), 'utf8') : '';
+  return file !== undefined && existsSync(join(cwd, file)) ? decodeText(readFileSync(join(cwd, file))) : '';
 }
 
 /**

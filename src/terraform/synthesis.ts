@@ -170,8 +170,7 @@ export function outputOf(root: string): string {
 
 /** The directory that Terraform runs in for a stack, whether or not it was ever synthesized. */
 export function stackDir(root: string, name: string): string {
-  const { output } = projectFile.parse(JSON.parse(readFileSync(join(root, 'cdktf.json'), 'utf8')));
-  return join(root, output, 'stacks', stackName(root, name));
+  return join(root, readProject(root, root).output, 'stacks', stackName(root, name));
 }
 
 function readProject(root: string, cwd: string) {

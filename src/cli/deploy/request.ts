@@ -1,6 +1,6 @@
 // What a deploy or a destroy was asked to do, checked before anything is planned.
 import { readFileSync } from 'node:fs';
-import { type CommandIO, isCi } from '../../lib/index.js';
+import { type CommandIO, isCi, textOf } from '../../lib/index.js';
 import { isReviewJson, parseJson, projectsOf, type Review, toReview } from '../../review/index.js';
 import { plannedEnvironment, QuorateError, type RunOptions, reasonOf, runOptions } from '../../schema/index.js';
 import type { VariableOptions } from '../../terraform/variables.js';
@@ -61,7 +61,7 @@ export function assertConfirmable({ io, options, approved, asks }: DeployRequest
 function readApproved(file: string, environment: string): Review {
   let text: string;
   try {
-    text = readFileSync(file, 'utf8');
+    text = textOf(readFileSync(file));
   } catch (error) {
     throw new QuorateError(
       'QRT-REVIEW-INPUT',

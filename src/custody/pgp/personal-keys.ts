@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { createFileExclusively, ignoreInGit } from '../../lib/index.js';
+import { createFileExclusively, decodeText, ignoreInGit } from '../../lib/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import { generateKeyPair, type PgpKeyPair } from './key-pair.js';
 import { loadOpenPgp } from './load.js';
@@ -64,9 +64,10 @@ export async function createPersonalKey(env: Variables, name: string) {
 export async function readPersonalKey(file: string): Promise<PersonalKey> {
   const unusable = (why: string, fix = 'Specify the private key file that `quorate init` generated, with --key.') =>
     new QuorateError('QRT-PRIVATE-KEY', `${file} ${why}`, fix);
-  const armoredKey = await readFile(file, 'utf8').catch((error: unknown) => {
+  const bytes = await readFile(file).catch((error: unknown) => {
     throw unusable(`cannot be read: ${reasonOf(error)}`);
   });
+  const armoredKey = decodeText(bytes);
   const { readPrivateKey } = await loadOpenPgp();
   // The parser's message is dropped, because it may quote the key.
   const key = await readPrivateKey({ armoredKey }).catch(() => {
