@@ -56,7 +56,7 @@ export const initState = z.discriminatedUnion('state', [
 ]);
 export type InitState = z.infer<typeof initState>;
 
-/** `POST /v1/join`: join the cluster that this leader is the leader. */
+/** `POST /v1/join`: join the cluster of this leader. */
 export const joinRequest = z.object({
   leader: peer,
   non_voter: z.boolean(),

@@ -153,7 +153,7 @@ export async function install(
   if (run.exitCode === 0) return;
   throw new QuorateError(
     'QRT-INSTALL',
-    `the packages of the project could not be installed:\n${maskShapes(run.all ?? run.shortMessage ?? '')}`,
+    `the packages of the project could not be installed:\n${maskShapes(run.all || run.shortMessage || '')}`,
     `Fix the error above, then run \`${command}\`; the files are written.`,
   );
 }

@@ -46,7 +46,7 @@ export class SdkSecrets implements Secrets {
         if (awsCodeOf(error) === 'ResourceExistsException') return undefined;
         // An earlier secret of this name is still being deleted.
         if (awsCodeOf(error) !== 'InvalidRequestException' || performance.now() > end)
-          throw awsFailure(name, this.location.region, error);
+          throw awsFailure(`create ${name}`, this.location.region, error);
         await wait(PAUSE_MS);
       }
     }

@@ -18,7 +18,7 @@ export class KeyTaken extends Error {}
 export class DeletionDenied extends Error {}
 
 /**
- * A secondary site for snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the location cannot be used, and may be
+ * A place for copies of snapshots. Every call throws `QRT-SNAPSHOT-STORAGE` while the location cannot be used, and may be
  * repeated.
  */
 export interface SnapshotCopies {

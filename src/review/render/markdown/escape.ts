@@ -36,7 +36,7 @@ export function htmlProse(text: string): string {
   return unlinked(html(oneLine(text)));
 }
 
-/** A fenced block; the sandbox is longer than any run of backticks inside. */
+/** A fenced block; the fence is longer than any run of backticks inside. */
 export function fence(lines: readonly string[], language: string): string[] {
   const body = lines.map((line) => line.replaceAll('\n', '⏎'));
   const longest = Math.max(2, ...body.map(longestRun));
