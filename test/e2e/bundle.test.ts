@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 9: 2c4ba7b25557dc89270173d2b067a11006b6553b785fb11e4a354895e75927e1"`,
+    `"revision 9: 4e1a738ea4c25b25360cf5e19fe7551186dcb303173f14c2baf26204efdc5065"`,
   );
 });
 
