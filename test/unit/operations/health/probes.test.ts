@@ -71,7 +71,8 @@ async function findingsOf(scene: Scene) {
   const firewalls = new Map([A, B].map((id) => [id, open])).set(C, await firewallOf(scene.firewall));
   const cluster = { ...clusterOf(observe(scene)), firewalls, unread: scene.unread ?? [] };
   const fromHere = clients(async () => scene.hasRoute ?? false);
-  const all = CHECKS.map((check) => (check.name === fromHere.name ? fromHere : check));
+  const ofCluster = CHECKS.filter(({ observes }) => observes === 'cluster');
+  const all = ofCluster.map((check) => (check.name === fromHere.name ? fromHere : check));
   const { problems, notes, checks } = healthOf(await runChecks({ cluster }, all));
   return {
     problems,
