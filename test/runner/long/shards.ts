@@ -97,7 +97,6 @@ export const LIGHT: readonly string[] = [
   'long/lost-servers/takeover',
   'long/lost-servers/way-back',
   'long/monitoring/alerts',
-  'long/service/service',
   'long/snapshots/silent-machine',
 ];
 
