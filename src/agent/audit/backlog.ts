@@ -1,14 +1,10 @@
+import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
-import { hexSha256 } from '../../lib/checksum.js';
 import type { AuditPosition } from '../../protocol/index.js';
 import { withForeignFile } from '../foreign-file.js';
 import { laidAside } from './rotate.js';
 
-/**
- * The first line identifies a log file, because it has the id of a request. Its first bytes do not: Vault begins a line
- * with the token's fields.
- */
-const HEAD_BYTES = 64 * 1024;
+const PIECE_BYTES = 64 * 1024;
 const BATCH_BYTES = 1024 * 1024;
 const NEWLINE = 0x0a;
 
@@ -63,15 +59,28 @@ export function isShipped(log: string, position: AuditPosition, path: string): b
  * one, so the old file is complete before the new one has a line.
  */
 function filesOf(log: string): LogFile[] {
-  const buffer = Buffer.alloc(HEAD_BYTES);
+  const buffer = Buffer.alloc(PIECE_BYTES);
   const identify = (path: string) =>
     withForeignFile(path, (file, { size }) => {
-      const head = buffer.subarray(0, readSync(file, buffer, 0, HEAD_BYTES, 0));
-      const end = head.indexOf(NEWLINE);
-      if (end === -1 && head.length < HEAD_BYTES) return undefined;
-      return { path, size, id: hexSha256(end === -1 ? head : head.subarray(0, end)).slice(0, 16) };
+      const id = digestOfFirstLine(file, buffer);
+      return id === undefined ? undefined : { path, size, id };
     });
   return [...laidAside(log), log].flatMap((path) => identify(path) ?? []);
+}
+
+/**
+ * The whole first line identifies a log file, because it has the id of a request. No fixed number of bytes does: Vault
+ * writes the token's fields and the request's body before that id. Undefined until the line is complete.
+ */
+function digestOfFirstLine(file: number, buffer: Buffer): string | undefined {
+  const hash = createHash('sha256');
+  for (let offset = 0; ; offset += buffer.length) {
+    const piece = buffer.subarray(0, readSync(file, buffer, 0, buffer.length, offset));
+    const end = piece.indexOf(NEWLINE);
+    if (end !== -1) return hash.update(piece.subarray(0, end)).digest('hex').slice(0, 16);
+    if (piece.length < buffer.length) return undefined;
+    hash.update(piece);
+  }
 }
 
 function wholeLines(path: string, offset: number, most: number): Buffer {
