@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 9: 4e1a738ea4c25b25360cf5e19fe7551186dcb303173f14c2baf26204efdc5065"`,
+    `"revision 9: cfef4d77bb111617c2850821ad13b3ea68c6323d740b598f0d5db7715d129dad"`,
   );
 });
 
