@@ -141,7 +141,7 @@ describe.runIf(isWanted).each(RELEASED)('a running cluster of $engine that the r
     const status = await lab.status();
     expect(status).toMatchObject({ healthy: true, voters: 3, cluster_id: bootstrapped.cluster_id, problems: [] });
     previous = status.nodes.map(({ id }) => id).toSorted();
-    expect(previous.filter((id) => before.machines.includes(id))).toEqual([]);
+    expect(bootstrapped.nodes.filter(({ id }) => previous.includes(id))).toEqual([]);
     expect(recordsOf(lab)).not.toEqual(before);
     await (await secrets()).put('audited', { value: 'on the previous release' });
   });
