@@ -5,7 +5,7 @@ import type { Node } from './node.js';
  * Milliseconds for which counts are used again. Anybody who reaches `/metrics` may ask, and each question to the engine
  * is in its audit log.
  */
-const FRESH_MS = 5 * 60_000;
+const FRESH_MS = 60_000;
 const DEADLINE_MS = 2_000;
 
 /** What the engine of the leading node counts; null for what it does not report. */
@@ -13,13 +13,16 @@ export interface LeaderCounts {
   readonly leases: number | null;
   /** Requests that it failed to answer since it started. OpenBao counts only those that it could not audit. */
   readonly failures: number | null;
+  /** Requests and logins that it has handled since it started, and the time that they took together. */
+  readonly requests: number | null;
+  readonly requestSeconds: number | null;
 }
 
-const NONE: LeaderCounts = { leases: null, failures: null };
+const NONE: LeaderCounts = { leases: null, failures: null, requests: null, requestSeconds: null };
 
 const counts = new WeakMap<Node, { readonly at: number; readonly counts: Promise<LeaderCounts> }>();
 
-/** Asks the engine of this node, which has to lead, unless it was asked a few minutes ago. */
+/** Asks the engine of this node, which has to lead, unless it was asked in the last minute. */
 export async function leaderCounts(node: Node, now = performance.now()): Promise<LeaderCounts> {
   const last = counts.get(node);
   if (last !== undefined && now - last.at < FRESH_MS) return await last.counts;
@@ -46,7 +49,13 @@ export function countsIn(metrics: string): LeaderCounts {
   const failures = isCounted
     ? /^vault_core_response_status_code\{[^}]*type="5xx"[^}]*\} (\S+)$/gm
     : /^vault_audit_log_re(?:quest|sponse)_failure (\S+)$/gm;
-  return { leases, failures: sumOf(metrics, failures) ?? (isCounted ? 0 : null) };
+  const milliseconds = sumOf(metrics, /^vault_core_handle_(?:login_)?request_sum (\S+)$/gm);
+  return {
+    leases,
+    failures: sumOf(metrics, failures) ?? (isCounted ? 0 : null),
+    requests: sumOf(metrics, /^vault_core_handle_(?:login_)?request_count (\S+)$/gm),
+    requestSeconds: milliseconds === null ? null : milliseconds / 1_000,
+  };
 }
 
 function sumOf(metrics: string, series: RegExp): number | null {

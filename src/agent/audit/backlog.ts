@@ -94,3 +94,9 @@ function wholeLines(path: string, offset: number, most: number): Buffer {
   });
   return found ?? Buffer.alloc(0);
 }
+
+/** The position after everything that the log has now. The line that is being written there may be incomplete. */
+export function endOf(log: string): AuditPosition {
+  const last = filesOf(log).at(-1);
+  return { file: last?.id ?? null, offset: last?.size ?? 0 };
+}

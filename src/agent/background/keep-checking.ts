@@ -1,8 +1,11 @@
+import { join } from 'node:path';
+import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import { reasonOf } from '../../protocol/index.js';
 import { LogFollower } from '../engine/log-follower.js';
 import { keepPolling, type Node, ownLeader } from '../node.js';
 import { observerOf } from '../watch/observer.js';
 import { LoggedFailures } from './logged-failures.js';
+import { Logins } from './logins.js';
 import { Survey } from './survey.js';
 
 const POLL_MS = 5_000;
@@ -11,7 +14,7 @@ const SURVEY_MS = { least: 10_000, perMount: 1_000, most: 10 * 60_000 };
 const RECHECK_MS = 30_000;
 const MOUNT_CHANGED = /^\S+ \[INFO\] +\S+: (successful mount|successfully unmounted|mount tuning of description)/;
 
-/** Keeps `node.background` up to date while this node is the leader, so that `status` and metrics cost no request. */
+/** Keeps `node.background` and `node.logins` up to date while this node is the leader, so that `status` and metrics cost no request. */
 export function keepCheckingBackground(node: Node): void {
   let term: Term | undefined;
   keepPolling(node, POLL_MS, 'background work was not checked', async () => {
@@ -21,7 +24,7 @@ export function keepCheckingBackground(node: Node): void {
     const since = own.is_self ? Date.parse(own.active_time ?? '') || 0 : undefined;
     if (since !== term?.since) {
       term = since === undefined ? undefined : new Term(node, since);
-      node.background = undefined;
+      [node.background, node.logins] = [undefined, undefined];
     }
     await term?.check(Date.now());
     if (!node.background?.unchecked) observerOf(node).checked('background');
@@ -33,6 +36,7 @@ class Term {
   readonly #logged = new LoggedFailures();
   readonly #survey = new Survey();
   readonly #log: LogFollower;
+  readonly #logins: Logins;
   #changedAt = Date.now();
   #fullSurveyAt = 0;
   #surveyAt = 0;
@@ -45,9 +49,12 @@ class Term {
     readonly since: number,
   ) {
     this.#log = new LogFollower(node.home.engineLog);
+    this.#logins = new Logins(join(node.home.root, AUDIT_DEVICE.file));
   }
 
   async check(now: number): Promise<void> {
+    await this.#logins.read(performance.now());
+    this.node.logins = this.#logins.report(performance.now());
     await this.#readLog(now);
     const least = Math.max(SURVEY_MS.least, SURVEY_MS.perMount * this.#survey.mountCount);
     const interval = Math.min(SURVEY_MS.most, Math.max(least, (now - this.#changedAt) / 4));

@@ -48,6 +48,30 @@ describe.runIf(PROMETHEUS !== undefined)('a Prometheus with what `quorate monito
     );
   });
 
+  test('tells, like the status, of an auth method whose API server is gone', async () => {
+    const address = await access.balancer();
+    const [admin, client] = await Promise.all([access.admin(address), access.plain(address)]);
+    await admin.write('sys/auth/pods', { type: 'kubernetes' });
+    await admin.write('auth/pods/config', { kubernetes_host: 'http://127.0.0.1:1', disable_local_ca_jwt: true });
+    await admin.write('auth/pods/role/app', {
+      bound_service_account_names: '*',
+      bound_service_account_namespaces: '*',
+    });
+    const claims = { 'kubernetes.io': { namespace: 'shop', serviceaccount: { name: 'app', uid: '1' } } };
+    const jwt = [{ alg: 'RS256' }, claims, ''].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
+    for (let count = 0; count < 5; count += 1)
+      await expect(client.write('auth/pods/login', { role: 'app', jwt: jwt.join('.') })).rejects.toThrow();
+
+    await watched.firing(['QuorateLoginsRefused']);
+    expect((await lab.status()).problems).toMatchObject([
+      { code: 'QRT-LOGINS-REFUSED', message: expect.stringMatching(/^auth\/pods\/ has refused all 5 logins/) },
+    ]);
+    expect(await watched.prometheus.query('quorate_logins{type="kubernetes",result="refused"} == 5')).toHaveLength(1);
+    // The next leader begins its own count.
+    expect((await lab.quorate(['node', 'step-down', lab.environment])).exitCode).toBe(0);
+    await watched.quiet();
+  });
+
   test('tells of a lost machine, and finds the one that replaces it', async () => {
     const [, follower] = leaderAndFollower(await lab.status());
     await loseMachine(access, follower);
