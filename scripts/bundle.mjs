@@ -33,7 +33,7 @@ const SCRIPTS = { provider: 'src/provider/main.ts' };
 /** A script, because loading modules costs 4 MB. In parts, because libraries that it rarely needs cost memory, too. */
 const AGENT = {
   agent: 'src/agent/main.ts',
-  'disk-guard': 'src/agent/disk/main.ts',
+  'leader-guard': 'src/agent/guard/main.ts',
   trial: 'src/agent/trial/main.ts',
   tunnel: 'src/agent/tunnel/main.ts',
 };

@@ -25,15 +25,16 @@ import { keepRenewing } from './certificate/renew.js';
 import { keepCheckingServed } from './certificate/served.js';
 import { keepFollowingPair } from './certificate/server-pair.js';
 import { cloudOf, giveEngineItsTokens } from './cloud.js';
-import { boot } from './commands/lifecycle.js';
+import { bootOnceWritable } from './commands/lifecycle.js';
 import { removeLeftoverTrial, trialSocket } from './commands/trial.js';
-import { DiskWatch } from './disk/disk-watch.js';
+import { keepTryingDisk } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
 import { UnitSupervisor } from './engine/unit-supervisor.js';
 import { ClientConnections } from './entry/connections.js';
 import { prepareKeepalived } from './entry/service.js';
 import { followAdmission } from './entry/virtual-ip.js';
+import { GuardThread } from './guard/thread.js';
 import { type AgentHome, agentHome, machineHome } from './home.js';
 import { agentCommands } from './http/commands.js';
 import { divert, probeServer, tls } from './http/probe.js';
@@ -76,7 +77,8 @@ interface AgentRuntime {
 
 /** Runs the agent of a machine until SIGTERM. */
 async function main({ home, layout }: AgentRuntime): Promise<void> {
-  const image = join(dirname(fileURLToPath(import.meta.url)), '..');
+  const programs = dirname(fileURLToPath(import.meta.url));
+  const image = join(programs, '..');
   const identity = identityDocument.parse(JSON.parse(readFileSync(home.identity, 'utf8')));
   const manifest = imageManifest.parse(JSON.parse(readFileSync(join(image, 'manifest.json'), 'utf8')));
   const faults = new NodeFaults();
@@ -102,7 +104,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
     plugins: (manifest.plugins ?? []).map((plugin) => ({ ...plugin, file: join(image, plugin.file) })),
     supervisor: layout
       ? new UnitSupervisor(home, layout, signature, variables)
-      : new ChildSupervisor(binary, home, log, signature, variables, () => !faults.has('disk')),
+      : new ChildSupervisor(binary, home, log, signature, variables, () => !faults.affectDisk),
     template: readFileSync(join(image, 'templates', 'engine.hcl.hbs'), 'utf8'),
     engine: new OwnEngine(home, identity),
     version: manifest.digest.slice(7, 19),
@@ -132,15 +134,14 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
   if (cloud) await giveEngineItsTokens(cloud, refused);
   process.once('SIGTERM', () => void shutDown(node, socket, layout));
   await haltIfSuperseded(node);
-  await boot(node);
+  await bootOnceWritable(node);
   keepAuditBounded(node);
   if (identity.role === 'seal') keepUnsealed(node);
   else {
-    const disk = new DiskWatch(node, dirname(fileURLToPath(import.meta.url)));
-    disk.keep();
+    keepTryingDisk(node);
     keepKeys(node, ports, layout?.verbs);
     removeLeftoverTrial(node);
-    keepWatching(node, disk);
+    keepWatching(node, new GuardThread(node, programs, layout?.verbs ?? null));
     keepWatchingSites(node);
     keepPublishing(node);
     keepShipping(node);

@@ -19,6 +19,7 @@ import type { AuditShipper } from './audit/ship.js';
 import { renderEngineConfiguration } from './configuration/render.js';
 import type { OwnEngine } from './engine/own-engine.js';
 import type { EngineSupervisor } from './engine/supervisor.js';
+import type { Sickness } from './guard/guarded-node.js';
 import type { AgentHome } from './home.js';
 import type { AgentLog } from './log.js';
 import type { HeldKeys } from './peers/held-keys.js';
@@ -50,6 +51,8 @@ export interface Node {
   keptSnapshot?: AgentStatus['kept_snapshot'];
   /** The engine's failing background work, while this node is the leader. */
   background?: AgentStatus['background'];
+  /** The logins at each auth method, while this node is the leader. */
+  logins?: AgentStatus['logins'];
   readonly replicas: Replicas;
   unreplicated?: AgentStatus['unreplicated_snapshots'];
   /** Runs whatever starts, stops or changes the engine, one at a time. */
@@ -76,6 +79,10 @@ export interface Node {
   holdsClients?: boolean;
   /** When a redirected client last had to wait for the engine, by `performance.now()`. */
   heldClientAt?: number | undefined;
+  /** When the engine was last ended because it could not serve as the leader, by cause and `performance.now()`. */
+  gaveWayAt?: ReadonlyMap<Sickness, number>;
+  /** When the engine last answered a health check of a load balancer, likewise. */
+  answeredAt?: number;
   /** What this node heard last of its leader, while it is a non-voter. */
   followed?: Followed | undefined;
   readonly audit: AuditShipper;

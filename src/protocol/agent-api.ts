@@ -4,6 +4,7 @@ import { backgroundState } from './background.js';
 import { chainSummary } from './certificate-chain.js';
 import { peer } from './configuration.js';
 import { identityDocument } from './identity.js';
+import { mountLogins } from './logins.js';
 import { engineRelease } from './names.js';
 import { nodeFault } from './node-fault.js';
 import { observations } from './observations.js';
@@ -120,6 +121,10 @@ export const agentStatus = z.object({
   }),
   /** Space on the disk with the engine's data; null in a status that was put together without the agent. */
   disk: z.object({ free_bytes: z.number(), size_bytes: z.number() }).nullable(),
+  /** Left out if that disk has no fixed number of them. */
+  inodes: z.object({ free: z.number(), total: z.number() }).optional(),
+  /** The machine's memory, with caches counted as available. Only on Linux. */
+  memory: z.object({ available_bytes: z.number(), total_bytes: z.number() }).optional(),
   /** Size of the file with the engine's data; left out on an empty node. */
   data_bytes: z.number().optional(),
   /** Serial of the certificate in use, and the earliest expiry in its chain (ISO 8601). */
@@ -161,6 +166,8 @@ export const agentStatus = z.object({
   audit: auditState.nullable(),
   /** Only from the leader. */
   background: backgroundState.optional(),
+  /** Only from the leader. */
+  logins: z.array(mountLogins).optional(),
   /** What keeps the node from taking part. */
   faults: z.array(nodeFault).default([]),
   /** Only from members. */

@@ -14,6 +14,7 @@ export * from './disk-space.js';
 export * from './errors.js';
 export * from './identity.js';
 export * from './image.js';
+export * from './logins.js';
 export * from './logs.js';
 export * from './machine-paths.js';
 export * from './names.js';

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { removeDurably, writeDurably } from '../../lib/atomic-file.js';
-import { hostPortOf, type RecoveryMode } from '../../protocol/index.js';
+import { diskRefusalIn, hostPortOf, type RecoveryMode, reasonOf } from '../../protocol/index.js';
 import { restartWithNewOptions } from '../configuration/new-options.js';
 import { awaitAnswer, awaitEngine } from '../engine/await.js';
 import { restartEngine } from '../engine/restart.js';
@@ -17,6 +17,19 @@ export async function boot(node: Node): Promise<void> {
   mkdirSync(node.home.data, { recursive: true, mode: 0o700 });
   await undoTemporarySettings(node);
   await node.supervisor.start();
+}
+
+const BOOT_AGAIN_MS = 2_000;
+
+/** Boots the node. If its disk rejects that, the agent keeps running to report it, and tries again in the background. */
+export async function bootOnceWritable(node: Node): Promise<void> {
+  try {
+    await boot(node);
+  } catch (error) {
+    if (diskRefusalIn(error) === undefined) throw error;
+    const failed = (cause: unknown) => node.log.error({ reason: reasonOf(cause) }, 'the engine was not started');
+    setTimeout(() => void node.changes.run(() => bootOnceWritable(node)).catch(failed), BOOT_AGAIN_MS).unref();
+  }
 }
 
 /** Restarts the engine with the current configuration. */

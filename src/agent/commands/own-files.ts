@@ -11,6 +11,7 @@ type OwnFiles = Pick<
   AgentStatus,
   | 'system'
   | 'disk'
+  | 'inodes'
   | 'data_bytes'
   | 'enrolled'
   | 'configuration'
@@ -36,7 +37,7 @@ function read(node: Node): OwnFiles {
   const state = memory.get();
   return {
     system: node.system?.(),
-    disk: diskOf(node),
+    ...diskOf(node),
     ...dataOf(node),
     enrolled: isEnrolled(node),
     configuration: {
@@ -52,9 +53,10 @@ function read(node: Node): OwnFiles {
 }
 
 /** The whole directory of a machine is on one disk. */
-function diskOf({ home }: Node): AgentStatus['disk'] {
-  const { bavail, blocks, bsize } = statfsSync(existsSync(home.data) ? home.data : home.root);
-  return { free_bytes: bavail * bsize, size_bytes: blocks * bsize };
+function diskOf({ home }: Node): Pick<AgentStatus, 'disk' | 'inodes'> {
+  const { bavail, blocks, bsize, files, ffree } = statfsSync(existsSync(home.data) ? home.data : home.root);
+  const disk = { free_bytes: bavail * bsize, size_bytes: blocks * bsize };
+  return files === 0 ? { disk } : { disk, inodes: { free: ffree, total: files } };
 }
 
 /** Both engines keep their data in a file of this name. */

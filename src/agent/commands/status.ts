@@ -1,3 +1,4 @@
+import { freemem, totalmem } from 'node:os';
 import { EngineUnreachable } from '../../engine/client/errors.js';
 import type { Leader } from '../../engine/client/leader.js';
 import type { NodeClient } from '../../engine/client/node-client.js';
@@ -55,6 +56,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
       time: new Date().toISOString(),
     },
     ...files,
+    ...(process.platform === 'linux' && { memory: { available_bytes: freemem(), total_bytes: totalmem() } }),
     peer_seal: node.peerKeys.status,
     listener: state.listener,
     admitted: state.admitted,
@@ -67,7 +69,7 @@ export async function status(node: Node, engineToo = true): Promise<AgentStatus>
     kept_snapshot: node.keptSnapshot,
     unreplicated_snapshots: node.unreplicated,
     audit: node.audit.state,
-    ...(answers.is_leader && { background: node.background }),
+    ...(answers.is_leader && { background: node.background, logins: node.logins }),
     faults: [...node.faults.all],
     ...(node.identity.role === 'member' && { observations: observerOf(node).report() }),
     engine: {

@@ -1,26 +1,29 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { open, statfs } from 'node:fs/promises';
+import { DISK_REFUSALS, diskRefusalIn } from '../../protocol/index.js';
 
-const PROGRAM = '/bin/sh';
+const BLOCK = Buffer.alloc(4_096, 1);
+/** The last few blocks of a full disk would pass every trial, and take no more than a few requests. */
+const LEAST_BYTES = 1024 * 1024;
+
 /**
- * For every line that it reads, writes a block, waits until the disk has it, and answers. It does so in a process of its
- * own: a file call on a disk that does not answer cannot be interrupted, not even by ending its process.
+ * Tries whether a disk takes what is written to it. It has at most one trial under way, in a thread of the pool: a file
+ * call on a disk that hangs cannot be interrupted.
  */
-const SCRIPT = 'while read -r _; do dd if=/dev/zero of="$1" bs=512 count=1 conv=notrunc,fsync 2>/dev/null; echo; done';
-
-/** Tries whether a disk takes what is written to it. */
 export class DiskProbe {
-  #child: ChildProcess | undefined;
+  /** How the last trial that ended has failed, for example `is full`. */
+  refusal: string | undefined;
   #askedAt: number | null = null;
 
   /** @param file that is written, in a directory that exists */
   constructor(private readonly file: string) {}
 
-  /** Asks the disk, unless it still owes an answer. @param now milliseconds */
-  ask(now: number): void {
+  /** Starts a trial, unless one is under way. @param now milliseconds */
+  async ask(now: number): Promise<void> {
     if (this.#askedAt !== null) return;
     this.#askedAt = now;
-    this.#child ??= this.#start();
-    this.#child.stdin?.write('\n');
+    // Any other error, such as a missing directory, says nothing about the disk.
+    this.refusal = await this.#write().catch(diskRefusalIn);
+    this.#askedAt = null;
   }
 
   /** For how long the disk has owed an answer, milliseconds; 0 when it owes none. */
@@ -28,30 +31,18 @@ export class DiskProbe {
     return this.#askedAt === null ? 0 : now - this.#askedAt;
   }
 
-  stop(): void {
-    this.#child?.stdin?.end();
-    this.#child = undefined;
-    this.#askedAt = null;
-  }
-
-  #start(): ChildProcess {
-    const child = spawn(PROGRAM, ['-c', SCRIPT, 'sh', this.file], {
-      cwd: '/',
-      env: { PATH: '/usr/bin:/bin' },
-      stdio: ['pipe', 'pipe', 'ignore'],
-    });
-    const answered = () => {
-      if (this.#child === child) this.#askedAt = null;
-    };
-    const ended = () => {
-      answered();
-      if (this.#child === child) this.#child = undefined;
-    };
-    // A program that does not start or ends says nothing about the disk.
-    child.once('error', ended).once('exit', ended);
-    child.stdin?.on('error', () => undefined);
-    child.stdout?.on('data', answered);
-    child.unref();
-    return child;
+  /** The block is given back, because overwriting one works on a full disk too. */
+  async #write(): Promise<string | undefined> {
+    const file = await open(this.file, 'a', 0o600);
+    try {
+      await file.appendFile(BLOCK);
+      await file.datasync();
+      await file.truncate(0);
+    } finally {
+      await file.close();
+    }
+    const { blocks, bfree, bavail, bsize } = await statfs(this.file);
+    const free = process.getuid?.() === 0 ? bfree : bavail;
+    return blocks > 0 && free * bsize < LEAST_BYTES ? DISK_REFUSALS.ENOSPC : undefined;
   }
 }

@@ -45,6 +45,7 @@ export class ChildSupervisor implements EngineSupervisor {
   private readonly backOff = new BackOff();
   private starting: Promise<void> | undefined;
   private recording: Promise<void> | undefined;
+  private ending: ChildProcess | undefined;
   private wanted = false;
   private starts = 0;
   private startSignature: string | null = null;
@@ -55,7 +56,7 @@ export class ChildSupervisor implements EngineSupervisor {
     private readonly log: AgentLog,
     private readonly signature: () => string,
     private readonly variables: () => Readonly<Record<string, string>> = () => ({}),
-    /** Whether an engine that ended may be started again now: not while its disk hangs. */
+    /** Whether an engine that ended may be started again now: not while its disk hangs or rejects writes. */
     private readonly mayStart: () => boolean = () => true,
   ) {
     setInterval(() => mayStart() && rotateLog(home.engineLog), LOG_CHECK_MS).unref();
@@ -125,6 +126,10 @@ export class ChildSupervisor implements EngineSupervisor {
     await this.restart();
   }
 
+  expectExit(): void {
+    this.ending = this.running;
+  }
+
   async reload(): Promise<void> {
     this.running?.kill('SIGHUP');
   }
@@ -186,8 +191,8 @@ export class ChildSupervisor implements EngineSupervisor {
     if (this.mayStart()) rmSync(this.home.enginePid, { force: true });
     this.log.info({ how }, 'engine ended');
     if (!this.wanted) return;
-    // An engine that is ended because its disk hangs is reported as that.
-    if (this.mayStart()) this.noteExit(child, startedAt);
+    // An engine that is ended because of its disk is reported as that.
+    if (this.mayStart() && child !== this.ending) this.noteExit(child, startedAt);
     const delay = this.backOff.next(Date.now() - startedAt);
     this.log.warn({ delay_ms: delay, last_error: this.lastError }, 'engine exited, starting it again');
     this.retry = setTimeout(() => this.launchAgain(), delay);

@@ -3,6 +3,8 @@ import { text } from 'node:stream/consumers';
 
 /** What the commands do that are not about the engine. */
 const OTHERS = {
+  'give-way': 'end its engine',
+  'give-way-at-once': 'end its engine',
   filter: 'load its packet filter',
   'prepare-hold': 'prepare to hold its clients',
   hold: 'hold its clients',

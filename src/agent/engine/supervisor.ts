@@ -27,6 +27,8 @@ export interface EngineSupervisor {
    * Kills and restarts an engine that hangs, or has no clients yet: a leader sleeps 500 ms when asked to end.
    */
   restartAtOnce(): Promise<void>;
+  /** Notes that the guard ends the running engine, so that its exit does not count as a crash. */
+  expectExit(): void;
   /** Makes the engine read its certificates again (SIGHUP). Nothing happens while none runs. */
   reload(): Promise<void>;
   /** Stops the engine and removes its data. */

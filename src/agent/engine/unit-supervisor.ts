@@ -95,11 +95,15 @@ export class UnitSupervisor implements EngineSupervisor {
 
   async agentEnds(): Promise<void> {}
 
-  private async end(command: 'stop' | 'restart' | 'restart-at-once' | 'wipe'): Promise<void> {
+  expectExit(): void {
     // The file disappears when the engine exits, and a full /run must not keep it from being stopped.
     try {
       appendFileSync(this.stopsFile, readFileSync(this.pidFile));
     } catch {}
+  }
+
+  private async end(command: 'stop' | 'restart' | 'restart-at-once' | 'wipe'): Promise<void> {
+    this.expectExit();
     await askMachine(this.layout.verbs, command);
   }
 

@@ -7,6 +7,7 @@ import {
   hasSecondary,
   isSecondary,
   lifetimeLeft,
+  type MountLogins,
   type Observations,
 } from '../../protocol/index.js';
 import { status } from '../commands/status.js';
@@ -39,7 +40,19 @@ const failures = gauge(
   'quorate_requests_failed',
   'Requests that the engine failed to answer since it started, counted on the leader; on OpenBao those that it could not audit',
 );
+const requests = gauge('quorate_requests', 'Requests that the engine has handled since it started; only on the leader');
+const requestSeconds = gauge('quorate_request_seconds', 'The time that those requests took together');
 // Metrics need no token, so they do not name the mount.
+const logins = gauge(
+  'quorate_logins',
+  'Logins since this node became the leader, by the type of their auth method',
+  'type',
+  'result',
+);
+const refusingMethods = gauge(
+  'quorate_auth_methods_refusing',
+  'Auth methods that refuse every login; only on the leader',
+);
 const background = gauge(
   'quorate_background_failures',
   'Leases, static roles, CRLs or periodic tasks for which this kind of background work fails; only on the leader',
@@ -57,6 +70,10 @@ const namesCertificateLeft = gauge(
 );
 const diskFree = gauge('quorate_disk_free_bytes', "Free space on the disk with the engine's data");
 const diskSize = gauge('quorate_disk_size_bytes', "Size of the disk with the engine's data");
+const inodesFree = gauge('quorate_disk_free_inodes', 'Free inodes on that disk');
+const inodesTotal = gauge('quorate_disk_inodes', 'All inodes of that disk');
+const memoryAvailable = gauge('quorate_memory_available_bytes', 'Available memory of the machine, including caches');
+const memoryTotal = gauge('quorate_memory_bytes', 'All memory of the machine');
 const rebootPending = gauge('quorate_reboot_pending', '1 while an installed update waits for a reboot');
 const packagesBuilt = gauge('quorate_packages_newest_seconds', 'The day of the newest package, seconds since 1970');
 const supportEnd = gauge(
@@ -134,11 +151,18 @@ export async function metrics(node: Node): Promise<string> {
   const counted = engine.is_leader ? await leaderCounts(node) : null;
   setKnown(leases, counted?.leases);
   setKnown(failures, counted?.failures);
+  setKnown(requests, counted?.requests);
+  setKnown(requestSeconds, counted?.requestSeconds);
+  setLogins(rest.logins);
   background.reset();
   for (const kind of rest.background ? backgroundKind.options : []) background.set({ kind }, 0);
   for (const { kind, count } of rest.background?.failures ?? []) background.inc({ kind }, count);
   setKnown(diskFree, rest.disk?.free_bytes);
   setKnown(diskSize, rest.disk?.size_bytes);
+  setKnown(inodesFree, rest.inodes?.free);
+  setKnown(inodesTotal, rest.inodes?.total);
+  setKnown(memoryAvailable, rest.memory?.available_bytes);
+  setKnown(memoryTotal, rest.memory?.total_bytes);
   const { system } = rest;
   setKnown(rebootPending, system && Number(system.reboot_pending));
   setKnown(packagesBuilt, system?.packages_of ? Date.parse(system.packages_of) / 1000 : null);
@@ -162,6 +186,15 @@ export async function metrics(node: Node): Promise<string> {
   auditRefusing.set(rest.audit?.refusing ? 1 : 0);
   if (rest.observations) setObserved(rest.observations, rest.identity.machine_id);
   return await registry.metrics();
+}
+
+function setLogins(mounts: readonly MountLogins[] | undefined): void {
+  logins.reset();
+  for (const { type, accepted, refused } of mounts ?? []) {
+    logins.inc({ type, result: 'accepted' }, accepted);
+    logins.inc({ type, result: 'refused' }, refused);
+  }
+  setKnown(refusingMethods, mounts?.filter(({ refusing }) => refusing).length);
 }
 
 function setObserved(observed: Observations, own: string): void {

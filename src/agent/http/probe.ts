@@ -6,11 +6,15 @@ import type { Server as NetServer, Socket } from 'node:net';
 import { nodeCapabilities } from '../../engine/node-capabilities.js';
 import { BALANCER_HEADER, isWithin, listenerOf, PREFERRED_HEADER } from '../../protocol/index.js';
 import { selfSigned } from '../keys/keys.js';
-import { isEnrolled, isFitForTraffic, type Node, ownHealthCode } from '../node.js';
+import { acceptsClients, isEnrolled, isFitForTraffic, type Node, ownHealthCode } from '../node.js';
 import { takeoversToTell } from '../watch/sites.js';
+import { fitnessOf } from './fitness.js';
 
 /** Balancers of clouds check every 2 to 5 seconds. */
 const SILENCE_MS = 20_000;
+/** An engine that answers no health check for longer hangs. */
+const SLOW_MS = 5_000;
+const STANDBY = 429;
 const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
 
 /** What the load balancer of a cloud was told by this node, and so believes: a deploy cannot ask it. */
@@ -33,17 +37,19 @@ export class BalancerChecks {
 /**
  * Endpoints for load balancers and monitors, without a token: `/live`, `/ready`, `/metrics`. `/live` does not depend on
  * the engine: an unreachable seal key makes nodes unready, but must not get them replaced. Other members ask
- * `/takeovers`.
+ * `/takeovers` and `/fitness`.
  */
 export function probeServer(node: Node): Server {
   const { address, balancer } = node.identity;
   const checks = balancer && new BalancerChecks(balancer.checks);
   const answer: RequestListener = async (request, response) => {
-    const path = request.url?.split('?')[0];
+    const [path, search] = (request.url ?? '').split('?');
+    const query = new URLSearchParams(search);
     if (path === '/live') return response.writeHead(200).end('live\n');
-    if (path === '/ready') return await answerReady(node, response, checks);
+    if (path === '/ready') return await answerReady(node, query, response, checks);
     if (path === '/metrics') return await answerMetrics(node, response);
-    if (path === '/takeovers') return await answerTakeovers(node, request.url ?? '', response);
+    if (path === '/takeovers') return await answerTakeovers(node, query, response);
+    if (path === '/fitness') return await answerFitness(node, query, response);
     return response.writeHead(404).end();
   };
   const server = createServer(tls(node), answer);
@@ -104,20 +110,37 @@ function spreadsReads({ memory }: Node): boolean {
   return nodeCapabilities(configuration.engine).standbysAnswerThemselves;
 }
 
-async function answerReady(node: Node, response: ServerResponse, checks: BalancerChecks | undefined) {
+/** With `drainingcode=404`, a node whose open connections should be left alone answers 404, as HAProxy expects. */
+async function answerReady(node: Node, query: URLSearchParams, response: ServerResponse, checks?: BalancerChecks) {
   const caller = response.req.socket.remoteAddress ?? '';
-  const code = await healthCodeOf(node);
+  // The engine may not answer while leadership moves, and the clients of this node wait for that.
+  const code = node.holdsClients ? STANDBY : await healthCodeOf(node);
+  if (code !== null) node.answeredAt = performance.now();
   const ready = isFitForTraffic(node, code);
   if (code === 200 && !spreadsReads(node)) response.setHeader(PREFERRED_HEADER, 'true');
   if (checks) response.setHeader(BALANCER_HEADER, checks.note(caller, ready));
   const why = node.faults.has('audit') ? ': the audit log cannot be written' : '';
-  response.writeHead(ready ? 200 : 503).end(ready ? 'ready\n' : `not ready${why}\n`);
+  const refusal = query.get('drainingcode') === '404' && isDraining(node, code) ? 404 : 503;
+  response.writeHead(ready ? 200 : refusal).end(ready ? 'ready\n' : `not ready${why}\n`);
 }
 
-async function answerTakeovers(node: Node, url: string, response: ServerResponse) {
-  const above = Number(new URLSearchParams(url.split('?')[1]).get('above'));
+/** Whether a node that is not ready still serves the clients that it has: it leaves, restarts, or is only slow. */
+function isDraining(node: Node, code: number | null): boolean {
+  if (!acceptsClients(node)) return true;
+  const isSlow = code === null && performance.now() - (node.answeredAt ?? Number.NEGATIVE_INFINITY) < SLOW_MS;
+  return isSlow && node.supervisor.process === 'running' && node.faults.all.length === 0;
+}
+
+async function answerTakeovers(node: Node, query: URLSearchParams, response: ServerResponse) {
+  const above = Number(query.get('above'));
   const reported = await takeoversToTell(node, above).catch(() => null);
   response.writeHead(reported === null ? 500 : 200).end(JSON.stringify(reported));
+}
+
+async function answerFitness(node: Node, query: URLSearchParams, response: ServerResponse) {
+  const fitness = await fitnessOf(node, query.get('try')).catch(() => null);
+  response.statusCode = fitness === null ? 500 : 200;
+  response.end(JSON.stringify(fitness));
 }
 
 async function answerMetrics(node: Node, response: { writeHead(code: number): { end(body: string): void } }) {

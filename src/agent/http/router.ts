@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline, Readable } from 'node:stream';
 import { ZodError } from 'zod';
 import { readAtMost } from '../../lib/read-at-most.js';
-import { QuorateError, reasonOf } from '../../protocol/index.js';
+import { QuorateError, reasonOf, withDiskFix } from '../../protocol/index.js';
 
 /**
  * One command of the API with its handler. The result is sent as JSON, unless it is a stream; undefined becomes an empty
@@ -41,7 +41,8 @@ export async function dispatch(
     const answer = await route.answer(await readBody(request), url.searchParams, gone.signal);
     if (answer instanceof Readable) pipeline(answer, response, () => undefined);
     else send(response, answer === undefined ? 204 : 200, answer);
-  } catch (error) {
+  } catch (thrown) {
+    const error = withDiskFix(thrown, "the node's");
     send(response, statusOf(error), describe(error));
   }
 }

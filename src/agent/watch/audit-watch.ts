@@ -1,57 +1,57 @@
-import { statSync } from 'node:fs';
+import { type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import type { Leader } from '../../engine/client/leader.js';
 import { auditFile, obstacleAt } from '../audit/obstacle.js';
 import { presentable } from '../background/logged-failures.js';
-import { restart } from '../commands/lifecycle.js';
 import { logEntries, tailOf } from '../engine/log-file.js';
+import type { Sickness } from '../guard/guarded-node.js';
 import { type Node, slownessAt } from '../node.js';
 import { noteFault } from './faults.js';
 import { observerOf } from './observer.js';
-import type { Succession } from './succession.js';
 
 /** Needs no token, changes nothing, and adds about 1 KB to the audit log. */
 const PROBE = { method: 'GET', path: 'sys/internal/ui/mounts' } as const;
 const PROBE_MS = 10_000;
+/** While no request is recorded, nobody knows whether none is made, or all fail. */
+const SILENT_PROBE_MS = 4_000;
 /** The default `write_timeout` of a socket device. */
 const ANSWER_MS = 2_000;
 /** The first failure may be a log that somebody has rotated, which the engine then opens again. */
 const FAILED_PROBES = 2;
-/** Failures without a known cause are reported after this time: a restore also keeps requests waiting. */
+/** Silence without a known cause is reported after this time: a restore also keeps requests waiting. */
 const UNEXPLAINED_MS = 30_000;
 
 /** A standby cannot test a device, so it stays out of the load balancer this long after it was the leader. */
 const SUSPECT_MS = 60_000;
-/** Least time between two handovers. A device that fails on every node must not keep leadership moving. */
-const HANDOVER_MS = { file: 60_000, device: 15 * 60_000 };
 
 const ERROR_BYTES = 64 * 1024;
 const AUDIT_ERROR = /\[ERROR\].*\baudit\b/;
 const DEVICE_ERROR = /^\S+ \[ERROR\] +audit: /;
 const DEVICE_FAILS = "an audit device fails or blocks, and the engine's log names it";
+const FAILS = 'it answers every audited request with status 500';
 
 /** `refused`, for example by a rate limit, says nothing about the audit log. */
-type Probed = 'recorded' | 'refused' | 'unrecorded' | 'unanswered';
+type Probed = 'recorded' | 'refused' | 'unrecorded' | 'failed' | 'unanswered';
 
 /**
  * Watches whether a request is answered and recorded. Health checks are not audited, so a leader that cannot write its
  * audit log looks healthy while it fails every request.
  */
 export class AuditWatch {
+  /** Set while this node, as the leader, fails requests. */
+  sickness: Sickness | null = null;
   readonly #path: string;
   #probedAt = Number.NEGATIVE_INFINITY;
   #reopenedAt = Number.NEGATIVE_INFINITY;
-  #inode: number | undefined;
+  /** The audit file after the last probe. */
+  #file: Stats | undefined;
   #failing: { readonly since: number; readonly logBytes: number; probes: number } | null = null;
   #hadDeviceError = false;
-  #deviceFailedAt = Number.NEGATIVE_INFINITY;
-  #handedOverAt = Number.NEGATIVE_INFINITY;
+  #suspected: { readonly at: number; readonly cause: string } | null = null;
+  #seenLogBytes = 0;
 
-  constructor(
-    private readonly node: Node,
-    private readonly succession: Succession,
-  ) {
+  constructor(private readonly node: Node) {
     this.#path = join(node.home.root, AUDIT_DEVICE.file);
   }
 
@@ -69,31 +69,32 @@ export class AuditWatch {
 
   #endFailure(): void {
     this.#failing = null;
+    this.sickness = null;
     noteFault(this.node, 'unrecorded', null);
   }
 
   /** @param own what this node's engine says. @param now milliseconds since the epoch */
   async poll(own: Leader, now: number): Promise<void> {
     if (this.node.faults.has('disk')) return this.rest();
-    if (own.is_self) return await this.#checkAsLeader(own, now);
+    if (own.is_self) return await this.#checkAsLeader(now);
     this.rest();
-    const suspected = now - this.#deviceFailedAt < SUSPECT_MS ? DEVICE_FAILS : null;
+    const suspected = this.#suspected && Math.abs(now - this.#suspected.at) < SUSPECT_MS ? this.#suspected.cause : null;
     noteFault(this.node, 'audit', obstacleAt(this.#path) ?? suspected);
     observerOf(this.node).checked('audit');
   }
 
-  async #checkAsLeader(own: Leader, now: number): Promise<void> {
+  async #checkAsLeader(now: number): Promise<void> {
     const { node } = this;
-    const isSuspect = this.#failing !== null || node.faults.has('audit') || auditFile(this.#path)?.ino !== this.#inode;
-    // The clock may have been set back.
-    if (!isSuspect && Math.abs(now - this.#probedAt) < PROBE_MS) return;
-    this.#probedAt = now;
     const logBytes = this.#logBytes();
+    const isDue = this.#isDue(now);
+    this.#seenLogBytes = logBytes;
+    if (!isDue) return;
+    this.#probedAt = now;
     const probed = await this.#probe();
     this.#noteOtherDevices(probed === 'recorded' ? this.#loggedError(logBytes, DEVICE_ERROR) : undefined);
     if (probed !== 'refused') observerOf(node).checked('audit');
     if (probed === 'recorded' || probed === 'refused') {
-      this.#deviceFailedAt = Number.NEGATIVE_INFINITY;
+      this.#suspected = null;
       noteFault(node, 'audit', null);
       return this.#endFailure();
     }
@@ -107,13 +108,29 @@ export class AuditWatch {
     }
     if (failing.probes < FAILED_PROBES || node.faults.has('disk')) return;
     const obstacle = obstacleAt(this.#path);
-    const cause = obstacle ?? (probed === 'unanswered' && this.#loggedError(failing.logBytes) ? DEVICE_FAILS : null);
+    const cause = obstacle ?? this.#otherCause(probed, failing.logBytes);
     const isUnexplained = cause === null && now - failing.since >= UNEXPLAINED_MS;
     noteFault(node, 'audit', cause, failing.since);
     noteFault(node, 'unrecorded', isUnexplained ? this.#describe(probed) : null, failing.since);
+    this.sickness = null;
     if (cause === null) return;
-    if (obstacle === null) this.#deviceFailedAt = now;
-    await this.#handOver(own, now, HANDOVER_MS[obstacle === null ? 'device' : 'file']);
+    this.sickness = obstacle === null ? 'audit' : 'local';
+    if (obstacle === null) this.#suspected = { at: now, cause };
+  }
+
+  #isDue(now: number): boolean {
+    const file = auditFile(this.#path);
+    if (this.#failing !== null || this.node.faults.has('audit') || file?.ino !== this.#file?.ino) return true;
+    if (this.#loggedError(this.#seenLogBytes) !== undefined) return true;
+    // The clock may have been set back.
+    return Math.abs(now - this.#probedAt) >= (file?.size === this.#file?.size ? SILENT_PROBE_MS : PROBE_MS);
+  }
+
+  /** An engine that cannot write its audit log may be unable to log why. */
+  #otherCause(probed: Probed, sinceBytes: number): string | null {
+    if (probed === 'unrecorded') return null;
+    if (this.#loggedError(sinceBytes)) return DEVICE_FAILS;
+    return probed === 'failed' ? FAILS : null;
   }
 
   /** An engine answers a request that any one device has recorded, and only logs that the others failed. */
@@ -130,8 +147,9 @@ export class AuditWatch {
       .answer(PROBE, { deadlineMs: ANSWER_MS * slownessAt(this.node) })
       .catch(() => null);
     const after = auditFile(this.#path);
-    this.#inode = after?.ino;
-    if (answer === null || answer.status === 500) return 'unanswered';
+    this.#file = after;
+    if (answer === null) return 'unanswered';
+    if (answer.status === 500) return 'failed';
     const hasGrown = after !== undefined && (after.ino !== before?.ino || after.size !== before.size);
     if (hasGrown) return 'recorded';
     return answer.status === 200 ? 'unrecorded' : 'refused';
@@ -151,15 +169,5 @@ export class AuditWatch {
     const added = Math.min(this.#logBytes() - sinceBytes, ERROR_BYTES);
     const entries = added > 0 ? logEntries(tailOf(this.node.home.engineLog, added).split('\n')) : [];
     return entries.find((entry) => pattern.test(entry))?.replace(/^.*?\[ERROR\] +/, '');
-  }
-
-  /** Restarts the engine, because `sys/step-down` is audited and would fail. */
-  async #handOver(own: Leader, now: number, spacingMs: number): Promise<void> {
-    const { node, succession } = this;
-    if (now - this.#handedOverAt < spacingMs) return;
-    if (!(await succession.mayHandOver(own, now)) || !(await succession.isAnyReady())) return;
-    this.#handedOverAt = now;
-    node.log.warn({}, 'the engine is restarted, so that a node that can write its audit log becomes the leader');
-    await node.changes.run(() => restart(node));
   }
 }

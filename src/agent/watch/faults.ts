@@ -1,6 +1,9 @@
 import type { FaultKind, NodeFault } from '../../protocol/index.js';
 import type { AgentLog } from '../log.js';
 
+/** The faults that are the leader's, or the network's, rather than this server's. */
+const ELSEWHERE: readonly FaultKind[] = ['log', 'leader'];
+
 /** What keeps this node from taking part in its cluster, as its agent saw it last. */
 export class NodeFaults {
   readonly #present = new Map<FaultKind, NodeFault>();
@@ -13,12 +16,22 @@ export class NodeFaults {
     return this.#present.has(kind);
   }
 
+  /** Whether something is wrong with this node's own server or engine. */
+  get areLocal(): boolean {
+    return this.all.some(({ kind }) => !ELSEWHERE.includes(kind));
+  }
+
+  /** Whether the disk hangs, or rejects writes. */
+  get affectDisk(): boolean {
+    return this.has('disk') || this.has('unwritable');
+  }
+
   /**
-   * Whether clients would get errors or old data here, even if the engine calls itself a standby. A leader without a
-   * cluster port still serves who reaches it, and nobody else can.
+   * Whether clients would get errors or old data here, even if the engine calls itself a standby. A leader that could not
+   * give way keeps its clients for as long as it serves them: nobody else can.
    */
   keepOut(leads: boolean): boolean {
-    return leads ? this.has('disk') || this.has('audit') : this.#present.size > 0;
+    return leads ? this.has('disk') || this.has('audit') || this.has('connections') : this.#present.size > 0;
   }
 
   /** @returns whether the fault is new or over */

@@ -1,4 +1,5 @@
-import type { Observations } from '../../protocol/index.js';
+import { existsSync, readFileSync } from 'node:fs';
+import { type Observations, OUT_OF_MEMORY } from '../../protocol/index.js';
 import { describeExit, isFailedStart, MOST_EXITS, type UnplannedExit } from '../engine/exits.js';
 import { LogFollower } from '../engine/log-follower.js';
 import type { Node } from '../node.js';
@@ -6,6 +7,9 @@ import type { Node } from '../node.js';
 /** A leader that steps down, or is stopped, logs something else. */
 const LEADERSHIP_LOST = /^\S+ \[WARN\] +core: leadership lost\b/;
 const DAY_MS = 86_400_000;
+const KERNEL_COUNTERS = '/proc/vmstat';
+/** An exit is noticed within this time of the kill. */
+const NOTICED_MS = 5_000;
 
 /** Remembers the trouble that is over when somebody asks: exits of the engine, and losses of leadership. */
 export class Incidents {
@@ -13,6 +17,7 @@ export class Incidents {
   #exits: readonly (UnplannedExit & { readonly led: boolean })[] = [];
   #losses: readonly number[] = [];
   #leaderPid: number | null = null;
+  #memoryKills = { count: countMemoryKills(), at: Number.NEGATIVE_INFINITY };
 
   constructor(private readonly node: Pick<Node, 'home' | 'supervisor' | 'faults' | 'log'>) {
     this.#log = new LogFollower(node.home.engineLog);
@@ -44,7 +49,12 @@ export class Incidents {
   }
 
   #noteExits(): void {
-    for (const exit of this.node.supervisor.exits) {
+    const count = countMemoryKills();
+    if (count > this.#memoryKills.count) this.#memoryKills = { count, at: performance.now() };
+    const isShortOfMemory = performance.now() - this.#memoryKills.at < NOTICED_MS;
+    for (const found of this.node.supervisor.exits) {
+      // systemd names that cause only where it has the memory controller of cgroup v2.
+      const exit = found.cause === 'SIGKILL' && isShortOfMemory ? { ...found, cause: OUT_OF_MEMORY } : found;
       if (isFailedStart(exit) || this.#exits.some(({ pid, endedAt }) => pid === exit.pid && endedAt === exit.endedAt))
         continue;
       this.#exits = [...this.#exits, { ...exit, led: exit.pid === this.#leaderPid }].slice(-MOST_EXITS);
@@ -52,4 +62,10 @@ export class Incidents {
       this.node.log.warn({ how: describeExit(exit), at }, 'the engine has exited unexpectedly');
     }
   }
+}
+
+/** How many processes Linux has killed for lack of memory since the boot. */
+function countMemoryKills(): number {
+  const counters = existsSync(KERNEL_COUNTERS) ? readFileSync(KERNEL_COUNTERS, 'utf8') : '';
+  return Number(/^oom_kill (\d+)$/m.exec(counters)?.[1] ?? 0);
 }

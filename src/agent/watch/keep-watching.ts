@@ -1,12 +1,15 @@
 import type { Leader } from '../../engine/client/leader.js';
 import { reasonOf } from '../../protocol/index.js';
-import type { DiskWatch } from '../disk/disk-watch.js';
+import type { Sickness } from '../guard/guarded-node.js';
+import type { GuardThread } from '../guard/thread.js';
 import { isEnrolled, keepPolling, mayRun, type Node, ownLeader } from '../node.js';
 import { AuditWatch } from './audit-watch.js';
+import { tryConnection } from './connection-watch.js';
 import { DataWatch } from './data-watch.js';
 import { LogWatch } from './log-watch.js';
 import { OtherMembers } from './members.js';
 import { observerOf } from './observer.js';
+import { PeerWatch } from './peer-watch.js';
 import { PortWatch } from './port-watch.js';
 import { followLeaderAddress } from './redirect-watch.js';
 import { Succession } from './succession.js';
@@ -14,17 +17,19 @@ import { Succession } from './succession.js';
 const POLL_MS = 2_000;
 
 /** Looks every two seconds whether this node really takes part in its cluster, for as long as the agent runs. */
-export function keepWatching(node: Node, disk: LeaderGuard): void {
-  const watch = new MemberWatch(node, disk);
+export function keepWatching(node: Node, guard: Guard): void {
+  const watch = new MemberWatch(node, guard);
+  const peers = new PeerWatch(node);
   const { paths, incidents } = observerOf(node);
   const failure = 'the node could not be watched';
   for (const each of [watch, incidents]) keepPolling(node, POLL_MS, failure, () => each.poll());
+  for (const poll of [() => tryConnection(node), () => peers.poll(watch.leads)])
+    keepPolling(node, POLL_MS, failure, () => poll().then(() => watch.informGuard()));
   const failed = (error: unknown) => node.log.warn({ reason: reasonOf(error) }, failure);
   setInterval(() => void paths.poll().catch(failed), POLL_MS).unref();
 }
 
-/** Guards the disk of a leader. */
-export type LeaderGuard = Pick<DiskWatch, 'guard' | 'rest'>;
+type Guard = Pick<GuardThread, 'guard' | 'rest'>;
 
 /**
  * An engine that runs, is unsealed and calls itself a standby may still get no log, for hours. What is seen goes to
@@ -36,20 +41,44 @@ export class MemberWatch {
   readonly #log: LogWatch;
   readonly #port: PortWatch;
   readonly #succession: Succession;
+  /** The engine process that was last seen as the leader, and its newest entry then. */
+  #led: { readonly pid: number | null; readonly index: number } | null = null;
 
   constructor(
     private readonly node: Node,
-    private readonly disk: LeaderGuard,
+    private readonly guard: Guard,
   ) {
     const members = new OtherMembers(node);
     this.#succession = new Succession(node, members);
-    this.#audit = new AuditWatch(node, this.#succession);
+    this.#audit = new AuditWatch(node);
     this.#data = new DataWatch(node);
     this.#log = new LogWatch(node, members);
-    this.#port = new PortWatch(node, this.#succession);
+    this.#port = new PortWatch(node);
+  }
+
+  /** Whether the engine is the leader, as far as is known: a sick one may not answer. */
+  get leads(): boolean {
+    return this.#led !== null && this.#led.pid === this.node.supervisor.pid;
   }
 
   async poll(now = Date.now()): Promise<void> {
+    await this.#observe(now).finally(() => this.informGuard());
+  }
+
+  /** Tells the guard of a leader what has been observed. */
+  informGuard(): void {
+    const { electorates } = this.#succession;
+    if (this.#led === null || !this.leads) this.guard.rest();
+    else this.guard.guard({ index: this.#led.index, electorates, sickness: this.#sickness });
+  }
+
+  get #sickness(): Sickness | null {
+    const { faults } = this.node;
+    if (faults.has('clock') || faults.has('port') || faults.has('port-taken')) return 'local';
+    return this.#audit.sickness ?? (['connections', 'unreached'] as const).find((kind) => faults.has(kind)) ?? null;
+  }
+
+  async #observe(now: number): Promise<void> {
     this.#data.poll();
     // A standby that is asked for its leader before that one is ready forwards nothing for another second.
     if (this.node.holdsClients) return;
@@ -59,15 +88,12 @@ export class MemberWatch {
       this.#log.forget();
       this.#port.forget();
       this.#audit.rest();
-      if (this.node.supervisor.process === 'stopped') this.disk.rest();
       return;
     }
     void followLeaderAddress(this.node, own);
     observerOf(this.node).incidents.noteRole(own.is_self);
-    if (own.is_self) {
-      await this.#succession.keepUpToDate(now);
-      this.disk.guard(own.raft_applied_index ?? 0, this.#succession.voters);
-    } else this.disk.rest();
+    this.#led = own.is_self ? { pid: this.node.supervisor.pid, index: own.raft_applied_index ?? 0 } : null;
+    if (own.is_self) await this.#succession.keepUpToDate(now);
     // A new node may take minutes to load its data: its gate watches that.
     if (this.node.memory.get().admitted) await this.#log.poll(own, now);
     else this.#log.forget();

@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
 import type { Health } from '../../engine/client/health.js';
 import type { Leader } from '../../engine/client/leader.js';
 import type { NodeClient } from '../../engine/client/node-client.js';
-import { httpText } from '../../lib/http.js';
-import { listenerOf, nodeAt } from '../../protocol/index.js';
+import { nodeAt } from '../../protocol/index.js';
 import { briefly, type Node } from '../node.js';
 
 /** What another member says of itself to everybody. */
@@ -17,7 +15,7 @@ export interface Heard {
 export class OtherMembers {
   readonly #clients = new Map<string, NodeClient>();
 
-  constructor(private readonly node: Pick<Node, 'engine' | 'home' | 'identity' | 'memory'>) {}
+  constructor(private readonly node: Pick<Node, 'engine' | 'identity' | 'memory'>) {}
 
   /**
    * The node that is the leader; null when none is found.
@@ -34,14 +32,6 @@ export class OtherMembers {
     const others = peers.map(({ address }) => address).filter((address) => address !== own && address !== reported);
     const heard = await Promise.all(others.map((address) => this.ask(address)));
     return heard.find((one) => one?.leader.is_self) ?? null;
-  }
-
-  /** Whether the node's agent answers `/ready` with 200. */
-  async isReady(address: string): Promise<boolean> {
-    const ca = readFileSync(this.node.home.tls.serverCa, 'utf8');
-    const signal = AbortSignal.timeout(2 * briefly(this.node).deadlineMs);
-    const request = { protocol: 'https:', ...listenerOf(address, 'probe'), path: '/ready', ca, agent: false, signal };
-    return (await httpText(request).catch(() => null))?.status === 200;
   }
 
   /** Null when the node does not answer, or is sealed. */

@@ -5,7 +5,6 @@ import { listenerOf } from '../../protocol/index.js';
 import { restart } from '../commands/lifecycle.js';
 import type { Node } from '../node.js';
 import { noteFault } from './faults.js';
-import type { Succession } from './succession.js';
 
 const LISTENS = '0A';
 /** Every address, in IPv4 and in IPv6, whose sockets take IPv4 as well. */
@@ -26,10 +25,7 @@ export class PortWatch {
   /** The engine process whose port was looked at, and whether it led then. */
   #checked = '';
 
-  constructor(
-    private readonly node: Node,
-    private readonly succession: Succession,
-  ) {}
+  constructor(private readonly node: Node) {}
 
   forget(): void {
     this.#closedPolls = 0;
@@ -48,7 +44,8 @@ export class PortWatch {
     noteFault(this.node, 'port', isMissing ? closed : null);
     const isTaken = !isClosed && this.#isTaken(own);
     noteFault(this.node, 'port-taken', isTaken ? `another program listens on ${host}:${port}` : null);
-    if (isMissing || (isTaken && own.is_self)) await this.#restart(own, now);
+    // A leader gives way instead, if others can lead.
+    if (isMissing && !own.is_self) await this.#restart(now);
   }
 
   /** Whose port it is is looked up in a list of all connections: only when something has changed or is wrong. */
@@ -61,14 +58,11 @@ export class PortWatch {
     return isSuspect && isHeldByOther(host, port, supervisor.pid ?? 0);
   }
 
-  /**
-   * Has the engine open its port, which it does only when it starts. A leader hands over to another node by it, which
-   * helps even while the port is taken.
-   */
-  async #restart(own: Leader, now: number): Promise<void> {
-    if (now - this.#restartedAt < RESTART_MS || (own.is_self && !(await this.succession.mayHandOver(own, now)))) return;
+  /** Has the engine open its port, which it does only when it starts. */
+  async #restart(now: number): Promise<void> {
+    if (now - this.#restartedAt < RESTART_MS) return;
     this.#restartedAt = now;
-    this.node.log.warn({ leads: own.is_self }, 'the engine is started again: it has no cluster port');
+    this.node.log.warn({}, 'the engine is started again: it has no cluster port');
     await this.node.changes.run(() => restart(this.node));
   }
 }

@@ -6,6 +6,8 @@ import type { PathFailure } from '../../protocol/index.js';
 const PADDING = 'x'.repeat(10_000);
 /** Needs no token, and is neither audited nor rate-limited. */
 const REQUEST = `GET /v1/sys/health HTTP/1.0\r\nUser-Agent: quorate-agent\r\nX-Quorate-Padding: ${PADDING}\r\n\r\n`;
+/** Rejected before the engine takes a lock. */
+const PING = 'DELETE /v1/sys/health HTTP/1.0\r\nUser-Agent: quorate-agent\r\n\r\n';
 const MOST_CHARACTERS = 16 * 1024;
 
 export interface ProbeTarget {
@@ -13,6 +15,8 @@ export interface ProbeTarget {
   readonly port: number;
   /** `tcp` only connects. The others ask for the engine's health. */
   readonly protocol: 'tcp' | 'http' | 'https';
+  /** Whether to send a request that even a blocked engine answers, instead. @default false */
+  readonly takesNoLock?: boolean;
 }
 
 export interface ProbeResult {
@@ -26,7 +30,8 @@ export interface ProbeResult {
 let secureContext: SecureContext | undefined;
 
 /** Tries a port on a new connection. Never rejects. */
-export function probePort({ host, port, protocol }: ProbeTarget, deadlineMs: number): Promise<ProbeResult> {
+export function probePort(target: ProbeTarget, deadlineMs: number): Promise<ProbeResult> {
+  const { host, port, protocol, takesNoLock } = target;
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     let stream: Socket = socket;
@@ -50,7 +55,7 @@ export function probePort({ host, port, protocol }: ProbeTarget, deadlineMs: num
         answer += piece;
         if (answer.length > MOST_CHARACTERS) end({ failure: 'foreign' });
       });
-      stream.once('end', () => end(resultOf(answer))).write(REQUEST);
+      stream.once('end', () => end(resultOf(answer))).write(takesNoLock ? PING : REQUEST);
     });
   });
 }

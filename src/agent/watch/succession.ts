@@ -1,12 +1,11 @@
 import type { Leader } from '../../engine/client/leader.js';
 import { CERTIFICATE_MOUNT, isSecondary, nodeAt } from '../../protocol/index.js';
+import { areQuorum, hasLogOf } from '../guard/members.js';
 import { briefly, type Node } from '../node.js';
 import type { OtherMembers } from './members.js';
 
-/** Entries that a voter may lack and lead all the same: it has them before it is elected. */
-const SLACK_ENTRIES = 100;
 /** Health codes of standbys. One that misses its leader answers 474. */
-const STANDBY = [429, 473, 474];
+export const STANDBY_CODES = [429, 473, 474];
 
 /** Each poll is in the engine's audit log. */
 const READ_MS = 30_000;
@@ -26,9 +25,12 @@ export class Succession {
     private readonly members: OtherMembers,
   ) {}
 
-  /** Addresses of all voters; empty before they were read. */
-  get voters(): readonly string[] {
-    return this.#voters;
+  /**
+   * The addresses of the voters as they were read last, and as they were deployed. A sick leader cannot read them again,
+   * and its last answer may be from the middle of a deploy.
+   */
+  get electorates(): readonly (readonly string[])[] {
+    return [this.#voters, deployedVoters(this.node)];
   }
 
   /** Reads who votes, unless that was done a moment ago. Does nothing where a deploy has not allowed it yet. */
@@ -55,55 +57,29 @@ export class Succession {
   }
 
   /**
-   * Whether this node may give up leadership: the other voters are a quorum without it, serve, and have its log. They
-   * must also run its version, because an upgrade moves leadership by itself.
+   * Whether this node may step down: the other voters are a quorum without it, serve, and have its log. They must also run
+   * its version, because an upgrade moves leadership by itself.
    *
    * @param now milliseconds since the epoch
    */
   async mayHandOver({ active_time: since, raft_applied_index: index = 0 }: Leader, now: number): Promise<boolean> {
     if (since === undefined || now - Date.parse(since) < LED_MS) return false;
     const { version } = await this.node.engine.get().sealStatus(briefly(this.node));
-    // An answer that cannot be renewed may be from the middle of a deploy, and would keep this node the leader forever.
-    const electorates = (await this.#read(now)) ? [this.#voters] : [this.#voters, this.#deployed];
-    const heard = await Promise.all(this.#others.map((address) => this.members.ask(address)));
+    const electorates = (await this.#read(now)) ? [this.#voters] : this.electorates;
+    const others = new Set(electorates.flat().filter((address) => address !== this.node.identity.address));
+    const heard = await Promise.all([...others].map((address) => this.members.ask(address)));
     const able = heard
       .filter((one) => one !== null)
-      .filter(({ health }) => health.body?.version === version)
-      .filter(({ health, leader }) => isAbleToLead(health.code, leader.raft_applied_index, index))
+      .filter(({ health }) => health.body?.version === version && STANDBY_CODES.includes(health.code))
+      .filter(({ leader }) => hasLogOf(leader.raft_applied_index, index))
       .map(({ address }) => address);
-    return electorates.some((voters) => areQuorum(voters.filter((one) => able.includes(one)).length, voters.length));
-  }
-
-  /** Whether the agent of another node finds nothing wrong with its node. */
-  async isAnyReady(): Promise<boolean> {
-    return (await Promise.all(this.#others.map((address) => this.members.isReady(address)))).includes(true);
-  }
-
-  /** The voters that the last deploy wanted. Nodes of another site do not vote. */
-  get #deployed(): readonly string[] {
-    const { identity, memory } = this.node;
-    const peers = memory.get().configuration?.peers ?? [];
-    const isHere = (id: string) => isSecondary(id) === isSecondary(identity.machine_id);
-    return peers.filter(({ id }) => isHere(id)).map(({ address }) => address);
-  }
-
-  get #others(): readonly string[] {
-    return [...new Set([...this.#voters, ...this.#deployed])].filter((one) => one !== this.node.identity.address);
+    return electorates.some((voters) => areQuorum(able, voters));
   }
 }
 
-/**
- * Whether a voter could lead soon.
- *
- * @param code its health code
- * @param applied newest entry that it has
- * @param index newest entry of the current leader
- */
-export function isAbleToLead(code: number, applied: unknown, index: number): boolean {
-  return STANDBY.includes(code) && typeof applied === 'number' && applied >= index - SLACK_ENTRIES;
-}
-
-/** Whether so many voters elect a leader without the current one. */
-export function areQuorum(able: number, voters: number): boolean {
-  return able > voters / 2;
+/** The addresses of the voters that the last deploy wanted. Nodes of another site do not vote. */
+export function deployedVoters({ identity, memory }: Pick<Node, 'identity' | 'memory'>): readonly string[] {
+  const peers = memory.get().configuration?.peers ?? [];
+  const isHere = (id: string) => isSecondary(id) === isSecondary(identity.machine_id);
+  return peers.filter(({ id }) => isHere(id)).map(({ address }) => address);
 }

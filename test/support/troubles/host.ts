@@ -101,7 +101,7 @@ export class OwnDisk {
 }
 
 /** Runs `begin` in a shell that runs `end` when its input closes: a test that is killed leaves no fault behind. */
-async function hold(begin: string, end: string, ...args: readonly string[]): Promise<Undo> {
+export async function hold(begin: string, end: string, ...args: readonly string[]): Promise<Undo> {
   const script = `trap '' PIPE; ${begin} || exit; echo; read -r _; ${end}`;
   const shell = run('sh', ['-c', script, 'sh', ...args], { detached: true, cleanup: false, cwd: '/' });
   await Promise.race([once(shell.stdout, 'data'), shell]);

@@ -51,6 +51,15 @@ describe('/ready', () => {
   it('says no before the node has passed the trust gate, whatever the engine says', async () => {
     expect(await (await probed(answering(200), false))('/ready')).toMatchObject({ code: 503 });
   });
+
+  it.each([
+    { node: 'serves', engine: answering(429), admitted: true, code: 200 },
+    { node: 'is withdrawn', engine: answering(429), admitted: false, code: 404 },
+    { node: 'is sealed', engine: answering(503), admitted: true, code: 503 },
+    { node: 'does not answer', engine: SILENT, admitted: true, code: 503 },
+  ])('answers $code to a load balancer that can drain, if the node $node', async ({ engine, admitted, code }) => {
+    expect(await (await probed(engine, admitted))('/ready?drainingcode=404')).toMatchObject({ code });
+  });
 });
 
 describe("a cloud's health checks", () => {

@@ -18,7 +18,7 @@ test.runIf(process.platform === 'linux')(
       log: { warn: vi.fn(), info: vi.fn(), error: vi.fn() },
       changes: { run: vi.fn() },
     };
-    const watch = new PortWatch(node as never, {} as never);
+    const watch = new PortWatch(node as never);
     const check = () => watch.poll({ is_self: false } as never, Date.now());
     const other = createServer().listen(PORTS.cluster, ADDRESS);
     await once(other, 'listening');

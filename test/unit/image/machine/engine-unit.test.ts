@@ -27,7 +27,7 @@ describe('the engine of a machine', () => {
   /** Starts a stand-in for the engine as the unit does; it prints its arguments and variables. */
   async function start(variables?: string): Promise<string> {
     const dir = await temporaryDir();
-    for (const name of ['engine', 'logs', 'program']) mkdirSync(join(dir, name));
+    for (const name of ['data', 'engine', 'logs', 'program']) mkdirSync(join(dir, name));
     writeFileSync(join(dir, 'program/engine'), '#!/bin/sh\necho "$@"\nenv\n');
     chmodSync(join(dir, 'program/engine'), 0o755);
     if (variables !== undefined) writeFileSync(join(dir, 'engine/variables'), variables);
