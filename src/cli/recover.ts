@@ -1,14 +1,18 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import type { JobContext } from '../cluster/index.js';
+import { findProjectDir } from '../environment/index.js';
 import { type CommandIO, counted, interruptible, processIO } from '../lib/index.js';
 import { readCluster } from '../operations/job/run.js';
 import { earlierNodesJob } from '../operations/recover/earlier-nodes.js';
 import { finishRecoveryJob } from '../operations/recover/finish.js';
+import { movedServersJob } from '../operations/recover/moved.js';
 import { quorumLoss, recoverQuorumJob } from '../operations/recover/quorum.js';
 import { startRecoveryJob } from '../operations/recover/start.js';
 import { deleteStorageJob, listStorage, readStorage, recoveryTokenJob } from '../operations/recover/storage.js';
 import type { LostQuorum } from '../operations/recover/survivors.js';
+import { serversIn } from '../platforms/index.js';
 import { deployCommand, QuorateError, seconds } from '../schema/index.js';
+import { configurationOf } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { asDayTwo, type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
@@ -83,6 +87,7 @@ interface QuorumOptions extends ConfirmedOptions {
   readonly lost: readonly string[];
   readonly acceptLoss: boolean;
   readonly earlierNodes: boolean;
+  readonly moved: boolean;
 }
 
 /** `quorate recover quorum ENV` */
@@ -94,10 +99,16 @@ function quorumCommand(io: CommandIO): Command {
     .summary('recover from a lost quorum')
     .option('--lost <nodes...>', 'machines that cannot be reached and will not come back', [])
     .option('--earlier-nodes', 'after all servers were reverted: continue with the nodes that they had then', false)
+    .addOption(
+      new Option('--moved', 'after the servers got other addresses: give the nodes those in the stack')
+        .default(false)
+        .conflicts('earlierNodes'),
+    )
     .option('--yes', 'do not ask for the name of the environment', false)
     .option('--accept-loss', 'do not ask for the name of the survivor either', false);
   return dayTwoOptions(command).action((name: string, options: QuorumOptions) => {
     if (options.earlierNodes) return recoverEarlierNodes(io, name, options);
+    if (options.moved) return recoverMoved(io, name, options);
     return runDayTwo(io, name, options, {
       kind: 'recover-quorum',
       // Ask while the lock is held: nobody else can change the cluster between the question and the recovery.
@@ -122,6 +133,23 @@ function recoverEarlierNodes(io: CommandIO, name: string, options: QuorumOptions
     },
     render: ({ nodes }) =>
       `${nodes.join(', ')} are the members again. To stay on their version, put it back into the stack; then continue with: ${deployCommand(name)}`,
+  });
+}
+
+function recoverMoved(io: CommandIO, name: string, options: QuorumOptions): Promise<void> {
+  return runDayTwo(io, name, options, {
+    kind: 'recover-moved',
+    prepare: async (environment) => {
+      const servers = serversIn(await configurationOf(findProjectDir(io.cwd), name, io));
+      return async (context, interrupted) => {
+        const job = await movedServersJob(environment, servers, options.lost)(context, interrupted);
+        if (options.lost.length > 0) io.note(`Writes that only ${options.lost.join(', ')} had applied are lost.`);
+        if (!options.yes && !options.plan) await confirm(io, name, `the recovery of ${name} at its new addresses`);
+        return job;
+      };
+    },
+    render: ({ nodes }) =>
+      `${nodes.join(', ')} have their new addresses, and the cluster accepts writes; continue with: ${deployCommand(name)}`,
   });
 }
 

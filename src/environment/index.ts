@@ -41,6 +41,7 @@ export {
   earlierNodesIn,
   examineServerOf,
   examineServers,
+  movedNode,
   staleIn,
   staleNode,
   unclearNodes,

@@ -1,7 +1,7 @@
 // What existing servers have that the store does not expect, and what that means for the operator.
 import { type Observed, SilentNodes } from '../cluster/index.js';
 import { MachineRegistry, type ServerFindings, type Stray } from '../platforms/index.js';
-import { deployCommand, hasPortBlock, QuorateError, servicesLayout } from '../schema/index.js';
+import { deployCommand, hasPortBlock, ipOf, QuorateError, servicesLayout } from '../schema/index.js';
 import type { Environment } from './environment.js';
 
 const ANSWER_MS = 20_000;
@@ -76,4 +76,21 @@ export async function withRefusal({ platformClient }: Environment, error: unknow
   const [refusal] = error.nodes.flatMap((id) => client?.refusal?.(id) ?? []);
   if (refusal === undefined || refusal.code === error.code) return error;
   return new QuorateError(error.code, error.message, `${refusal.code}: ${refusal.message}. ${refusal.fix}`);
+}
+
+/** Says that a server has lost the address of its node. @param hasLeader whether the cluster works without that node */
+export function movedNode(
+  name: string,
+  host: string,
+  { id, address }: ServerFindings['moved'][number],
+  hasLeader: boolean,
+) {
+  const next = hasLeader
+    ? `run \`${deployCommand(name)}\`: it replaces the node`
+    : `run \`npx quorate recover quorum ${name} --moved\`: it brings the nodes back with their data`;
+  return new QuorateError(
+    'QRT-HOST-MOVED',
+    `the server of ${id} has moved to another address: ${host} has the node, but no longer its address ${ipOf(address)}`,
+    `Give it that address back. Or put the new address of every server into the stack, and ${next}.`,
+  );
 }

@@ -142,6 +142,10 @@ export interface ServerFindings {
   readonly strays: readonly Stray[];
   /** Its nodes whose files belong to other users. */
   readonly misowned: readonly string[];
+  /** The current nodes on it whose IP address it does not have. */
+  readonly moved: readonly { readonly id: string; readonly address: string }[];
+  /** Its own nodes, if it is short of memory. */
+  readonly starved: readonly string[];
   /** What does not harm its nodes. */
   readonly risks: readonly HostProblem[];
 }
@@ -160,6 +164,8 @@ export interface Hosting {
    * @throws QuorateError `QRT-STORE-MISSING`, `QRT-STORE-OUTDATED`, `QRT-ADDRESS-IN-USE`; also those of the login
    */
   assertFree(host: Host, addresses: HostAddresses, signal?: AbortSignal): Promise<void>;
+  /** Checks that the host's disk can take a node with these addresses. @throws QuorateError `QRT-HOST-UNFIT`, or of the login */
+  assertDiskReady(host: Host, addresses: readonly string[], signal?: AbortSignal): Promise<void>;
   /** Compares what the host has with the store. Changes nothing. @throws QuorateError of the login */
   examine(host: Host, way?: LoginWay): Promise<ServerFindings>;
   /** Deletes these strays, and gives the nodes their files back. The caller has to know that this is safe. */
@@ -182,6 +188,10 @@ export interface Hosting {
   onServer<T>(id: string, work: (system: ServerSystem) => Promise<T>, signal: AbortSignal): Promise<T>;
   /** For two minutes, leads the clients that are redirected to this node address to the machine, which has its IP address. */
   takeRedirects(id: string, from: string): Promise<void>;
+  /** Stops a node whose server has lost its address, also across reboots, and records that server's login. */
+  retire(id: string, host: Host, signal: AbortSignal): Promise<void>;
+  /** Stops such a node, and gives it the server's new IP address. Does nothing to one that has it. */
+  readdress(id: string, host: Host, ip: string, signal: AbortSignal): Promise<void>;
   /** Records another login to the machine's server. */
   logIn(id: string, host: Host): Promise<void>;
   /** Deletes all that its server has of a machine. The caller has to know that this is safe. */

@@ -72,7 +72,7 @@ export class MachineRegistry {
   async change(
     id: string,
     change: Partial<
-      Pick<EnrolledMachine, 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members' | 'unsaved'>
+      Pick<EnrolledMachine, 'address' | 'claimed' | 'released' | 'host' | 'phase' | 'identity' | 'members' | 'unsaved'>
     >,
   ): Promise<void> {
     // Terraform works on several machines at once, and each may change the record of another.

@@ -38,6 +38,12 @@ export async function writeSpec(store: EnvironmentStore, spec: ClusterSpec, tool
   await store.put(KEY, encodeJson({ ...spec, tool, deployed_by: THIS_BUILD }));
 }
 
+/** Records a configuration whose members were changed outside of a deploy. */
+export async function writeMembers(store: EnvironmentStore, spec: ClusterSpec): Promise<void> {
+  const [tool, deployed_by = null] = await Promise.all([deployedWith(store), deployedBy(store)]);
+  await store.put(KEY, encodeJson({ ...spec, tool, deployed_by }));
+}
+
 export async function deleteSpec(store: EnvironmentStore): Promise<void> {
   await store.delete(KEY);
 }

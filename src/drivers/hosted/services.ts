@@ -143,6 +143,21 @@ if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/fil
     await this.shell.run(`update the packet filter of ${this.name.id}`, script);
   }
 
+  /** Stops it until it is started: a boot of its server does not. */
+  async disable(): Promise<void> {
+    await this.shell.run(`stop ${this.name.id}`, `${LOCK}\nsystemctl --quiet disable --now ${this.#unit}.service`);
+  }
+
+  /** Stops it, and replaces its IP address in its identity and its scripts, whichever release has written them. */
+  async readdress(from: string, to: string): Promise<void> {
+    const { root, identity } = this.#layout;
+    const script = `${LOCK}
+systemctl stop ${this.#unit}.service
+sed -i -E 's,(^|[^0-9.])${from.replaceAll('.', '\\.')}([^0-9/]|$),\\1${to}\\2,g' ${root}/filter ${root}/connections ${identity}
+sync -f ${root}`;
+    await this.shell.run(`give ${this.name.id} the address ${to}`, script);
+  }
+
   /** Sends new connections of the clients' port to its agent, which holds each until the cluster accepts writes. */
   async holdClients(isOn: boolean): Promise<void> {
     const { root } = this.#layout;

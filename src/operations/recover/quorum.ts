@@ -73,7 +73,7 @@ export function recoverQuorumJob(declaredLost: readonly string[]): Preparation<R
   };
 }
 
-function announce(quorum: LostQuorum): JobStep {
+export function announce(quorum: LostQuorum): JobStep {
   return {
     step: { type: 'note-survivor', node: quorum.node },
     reason: 'an interrupted recovery has to continue with the same node',

@@ -32,7 +32,8 @@ export function wipe(node: string): JobStep {
  * @throws QuorateError `QRT-UNSEAL-NEEDED` when people have to unseal the node
  */
 export async function continueAlone(ctx: StepContext, node: string): Promise<void> {
-  if ((await contextOnceLed(ctx)).leader !== node) {
+  const before = await contextOnceLed(ctx);
+  if (before.leader !== node || before.members.size > 1) {
     const agent = await ctx.access.platform.agent(node);
     // A sealed node has been restarted already: another restart would lose the shares that were given since.
     if ((await agent.status()).engine.sealed !== true) await agent.recover('alone');

@@ -1,8 +1,8 @@
 // Looks at what a server has, and corrects what a revert, a clone or a hardening run has left there.
 import { type HostShell, readInventory, ServicesNode, savedTableRisks } from '../../drivers/index.js';
-import { type Host, hasPortBlock } from '../../schema/index.js';
+import { type Host, hasPortBlock, ipOf } from '../../schema/index.js';
 import type { LoginWay, ServerFindings, Stray } from '../client.js';
-import type { Servers } from './servers.js';
+import { hasAddress, type Servers } from './servers.js';
 import { type Survey, straysOn, visitorsOn } from './strays.js';
 
 /** Changes nothing. @throws QuorateError of the login */
@@ -18,11 +18,22 @@ export async function examine(servers: Servers, host: Host, way: LoginWay = {}):
   const strays = straysOn(here, others.flat(), records);
   const isOwn = (id: string) =>
     strays.every((stray) => stray.id !== id) && records.machines.some((machine) => machine.id === id);
-  return { host, strays, misowned: here.inventory.misowned.filter(isOwn), risks: savedTableRisks(here.inventory) };
+  const { nodes, addresses, misowned, lacksMemory } = here.inventory;
+  const moved = records.machines
+    .filter((machine) => hasAddress(machine) && hasPortBlock(machine.address))
+    .filter(({ id, address }) => nodes.some((node) => node.id === id) && !addresses.includes(ipOf(address)))
+    .filter(({ id }) => !strays.some((stray) => stray.id === id && stray.kind === 'copy'))
+    .map(({ id, address }) => ({ id, address }));
+  const starved = lacksMemory ? nodes.map(({ id }) => id).filter(isOwn) : [];
+  return { host, strays, misowned: misowned.filter(isOwn), moved, starved, risks: savedTableRisks(here.inventory) };
 }
 
 /** Deletes the strays of the findings, and gives the server's own nodes their files back. */
-export async function repair(servers: Servers, findings: ServerFindings, signal?: AbortSignal): Promise<void> {
+export async function repair(
+  servers: Servers,
+  findings: Pick<ServerFindings, 'host' | 'strays' | 'misowned'>,
+  signal?: AbortSignal,
+): Promise<void> {
   const { host, strays, misowned } = findings;
   const work = async (shell: HostShell) => {
     if (strays.length > 0) await deleteStrays(servers, shell, strays);

@@ -1,6 +1,7 @@
 import { OpStateStore, readSpec } from '../../cluster/index.js';
 import {
   allowlistRisk,
+  assertDiskReady,
   assertHostReady,
   assertNotServed,
   EarlyUpload,
@@ -112,7 +113,7 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       if (!(await isDestroyed())) return;
       // A destroy also takes the earlier nodes that a reverted server has brought back.
       const strays = (await examine(servers, host, { signal })).strays.filter(({ kind }) => kind === 'earlier');
-      if (strays.length > 0) await repair(servers, { host, strays, misowned: [], risks: [] }, signal);
+      if (strays.length > 0) await repair(servers, { host, strays, misowned: [] }, signal);
     };
     // Terraform destroys the machines of all slots at once, and each of them tidies up.
     await shared(`wipe of ${environment} ${id}`, begin);
@@ -124,6 +125,8 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       servers.logIn(host, (shell) => assertNoOtherNodes(shell, owner, addresses), { signal }),
     assertNotServed: (host, port, signal) =>
       servers.logIn(host, (shell) => assertNotServed(shell, port, owner.name), { signal }),
+    assertDiskReady: (host, addresses, signal) =>
+      servers.logIn(host, (shell) => assertDiskReady(shell, addresses.some(hasPortBlock)), { signal }),
     examine: (host, way) => examine(servers, host, way),
     repair: (findings, signal) => repair(servers, findings, signal),
     firewall: (host, signal) => servers.logIn(host, readFirewall, { signal }),
@@ -170,6 +173,16 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       const take = (shell: HostShell) =>
         new ServicesNode(shell, { environment, id }).takeRedirects(from, machine.address);
       await servers.shell(machine, take, { patient: true });
+    },
+    retire: async (id, host, signal) => {
+      await servers.logIn(host, (shell) => new ServicesNode(shell, { environment, id }).disable(), { signal });
+      await registry.change(id, { host });
+    },
+    readdress: async (id, host, ip, signal) => {
+      const { address } = await servers.known(id);
+      const change = (shell: HostShell) => new ServicesNode(shell, { environment, id }).readdress(ipOf(address), ip);
+      if (ipOf(address) !== ip) await servers.logIn(host, change, { signal, patient: true });
+      await registry.change(id, { host, address: address.replace(ipOf(address), ip) });
     },
     logIn: async (id, host) => await registry.change(id, { host }),
     wipe: async (id) => {

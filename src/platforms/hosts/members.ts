@@ -44,7 +44,8 @@ export async function admitServers(servers: Servers, lost: readonly string[], si
 }
 
 /**
- * Checks that the first node of a server and the other servers reach each other. Servers that are off are left out.
+ * Checks that the first node of a server and the other servers reach each other. Servers that are off, and nodes
+ * whose server has another address now, are left out.
  *
  * @param port the clients' port
  * @throws QuorateError `QRT-HOST-FIREWALL` with the rules to add
@@ -67,6 +68,7 @@ export async function assertConnected(
   if (rejected) throw new QuorateError('QRT-HOST-FIREWALL', rejected.problem, rejected.fix);
   const check = (machine: EnrolledMachine) => async (other: HostShell) => {
     const ip = ipOf(machine.address);
+    if (!(await hasIp(other, ip))) return;
     const here = { ip: own, shell };
     const there = { ip, shell: other };
     const out = await serialized(`ports of ${ip}`, () => blockedSources(there, [here]));
@@ -89,6 +91,10 @@ export async function assertConnected(
     [...onePerServer.values()].map((machine) => servers.shell(machine, check(machine)).catch(unlessAbsent)),
   );
   for (const one of ended) if (one.status === 'rejected') throw one.reason;
+}
+
+async function hasIp(shell: HostShell, ip: string): Promise<boolean> {
+  return (await shell.run('list its addresses', `ip -4 -o address show to ${ip}`)).trim() !== '';
 }
 
 function unlessAbsent(error: unknown): undefined {

@@ -11,9 +11,10 @@ import type { Hosting } from '../../platforms/index.js';
 import { hasCode, hasPortBlock, QuorateError, runOptions, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { type ConfigOf, quorateHostedMachine } from '../../schema/resources/index.js';
 import { bootable } from '../bootable.js';
-import { defineResource } from '../deployment.js';
+import { type Deployment, defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
 import type { PlanOf } from '../framework/index.js';
+import { refuseMovedQuorum, retireMoved } from '../moved-server.js';
 import { isKnownAs } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { needsRepair, repairServer, staleNodesIn } from '../stale-nodes.js';
@@ -61,7 +62,10 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         for (const { code, message } of await staleNodesIn(provider.environment(position.environment), position.slot))
           warn(`${code}: ${message}`, 'The deploy deletes it if the cluster has a leader, and otherwise stops.');
       }
-      if (isKnownAs<Config>(config) && !provider.run.hasApplied) provider.run.hostedMachines.push(config);
+      if (isKnownAs<Config>(config) && !provider.run.hasApplied) {
+        await checkServer(provider, config, signal);
+        provider.run.hostedMachines.push(config);
+      }
       return set('status', 'running');
     }
     const server = planServerChange(ctx);
@@ -121,6 +125,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         (config.node_addresses.includes(old.address) && (await hosting.isOn(old.id, host, signal)));
       if (isHere) await hosting.logIn(old.id, host);
     }
+    await retireMoved(environment, hosting, host, ctx);
     const [kept] = await repairServer(environment, hosting, host, ctx);
     if (kept && kept.kind !== 'unrecorded') throw staleNode(environment.name, kept, true);
     const { address, waits } = await addressFor(environment, config, progress);
@@ -155,15 +160,17 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
   read: async ({ provider, prior }) => {
     const environment = provider.environment(prior.environment);
     const client = await environment.platformClient();
+    // `recover quorum --moved` changes the address.
+    const { waits, address = prior.address } = (await client.machine(prior.id)) ?? {};
     // The convergence starts it when it is its turn.
-    if ((await client.machine(prior.id))?.waits) return { status: 'running' };
+    if (waits) return { status: 'running' };
     const state = await client.state(prior.id);
     if (state === 'gone') return null;
     // The cluster has gone on without it: also when its host is back, it must never count again with its old data.
     if ((await new OpStateStore(environment.store).read()).declaredLost.includes(prior.id))
       return { status: 'stopped' };
     const needsStart = state === 'stopped' || (state === 'running' && (await client.hosting?.lacksMembers(prior.id)));
-    return { status: needsStart || (await needsRepair(environment, prior.id)) ? 'halted' : state };
+    return { address, status: needsStart || (await needsRepair(environment, prior.id)) ? 'halted' : state };
   },
   delete: async ({ provider, prior, signal, progress, warn }) => {
     // Its replacement has reused it, after a plan that could not foresee that.
@@ -218,6 +225,19 @@ async function checkHost(environment: Environment, config: Config, signal: Abort
   } catch (error) {
     if (error instanceof QuorateError && OTHER_NODE.includes(error.code)) throw error;
   }
+}
+
+/** Refuses a deploy before it begins if a server cannot take its new node. If a plan cannot log in, the create checks that. */
+async function checkServer(provider: Deployment, config: Config, signal: AbortSignal): Promise<void> {
+  const { deploying, destroying } = runOptions(process.env);
+  if (destroying) return;
+  const [host, addresses] = [{ ...config.login, address: config.host }, config.node_addresses];
+  await refuseMovedQuorum(provider, config.environment, { host, addresses }, signal);
+  if (!deploying) return;
+  const { hosting } = await provider.environment(config.environment).clientAt({ type: 'hosts' });
+  await hosting?.assertDiskReady(host, addresses, signal).catch((error: unknown) => {
+    if (hasCode(error, 'QRT-HOST-UNFIT')) throw error;
+  });
 }
 
 /** Refuses a plan after which clients would reject the server. If a plan cannot log in to it, the create does that. */

@@ -6,6 +6,7 @@ export type CommandStep =
   // Members
   | { readonly type: 'declare-lost'; readonly node: string }
   | { readonly type: 'reinstate'; readonly nodes: readonly string[] }
+  | { readonly type: 'readdress'; readonly nodes: readonly string[] }
   | { readonly type: 'wipe'; readonly nodes: readonly string[] }
   | { readonly type: 'let-join'; readonly node: string }
   | { readonly type: 'let-others-join' }

@@ -45,6 +45,7 @@ const WORDS: Words = {
   wait: ({ until, nodes }) => ['wait for', until.replaceAll('-', ' '), ...nodes].join(' '),
 
   'declare-lost': ({ node }) => `declare ${node} lost`,
+  readdress: ({ nodes }) => `give ${nodes.join(', ')} the new addresses of their servers`,
   reinstate: ({ nodes }) => `make ${nodes.join(', ')} the members again`,
   wipe: ({ nodes }) => `wipe ${nodes.join(', ')}`,
   'let-join': ({ node }) => `let ${node} join`,
