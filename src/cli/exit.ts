@@ -1,12 +1,13 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { type CommandIO, processIO } from '../lib/index.js';
-import { QuorateError, reasonOf } from '../schema/index.js';
+import { QuorateError, reasonOf, withDiskFix } from '../schema/index.js';
 
 /** Exit codes of `quorate`; some commands give 0, 1 and 2 meanings of their own, which their help states. */
 export const EXIT = { done: 0, failed: 1, cannotTell: 2, usage: 64 } as const;
 
 /** Prints an error, on standard error by default. */
-export function printError(error: unknown, note: CommandIO['note'] = processIO.note): void {
+export function printError(thrown: unknown, note: CommandIO['note'] = processIO.note): void {
+  const error = withDiskFix(thrown, 'a local');
   note(error instanceof QuorateError ? error.toString() : reasonOf(error));
 }
 

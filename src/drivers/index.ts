@@ -19,7 +19,13 @@ export { allowlistRisk, type Inventory, readInventory, savedTableRisks, unnamedU
 export { HostedMachine } from './hosted/machine.js';
 export { HostedNode, type NodeOnHost, nodesOnHost } from './hosted/node.js';
 export { blockedSources } from './hosted/reachability.js';
-export { architectureOfProcessor, assertHostReady, type HostProblem, hostProblems } from './hosted/requirements.js';
+export {
+  architectureOfProcessor,
+  assertDiskReady,
+  assertHostReady,
+  type HostProblem,
+  hostProblems,
+} from './hosted/requirements.js';
 export { ServerSystem } from './hosted/server-system.js';
 export { missingNft, ServicesNode, tunnelScript } from './hosted/services.js';
 export { HostShell, isAbsent } from './hosted/shell.js';

@@ -25,6 +25,8 @@ export interface Inventory {
   readonly savedTables: readonly string[];
   /** Whether fapolicyd enforces rules of which none mentions Quorate's directories. */
   readonly isAllowlisted: boolean;
+  /** Whether its processes have waited for memory for a tenth of the last ten seconds, or it has less than 2 % left. */
+  readonly lacksMemory: boolean;
 }
 
 const TABLE = '^table inet quorate-';
@@ -32,6 +34,8 @@ const TABLE = '^table inet quorate-';
 function scriptFor(environment: string): string {
   return `echo "boot $(cat /proc/sys/kernel/random/boot_id)"
 ip -4 -o address | sed -n 's,.* inet \\([0-9.]*\\).*,address \\1,p'
+grep -Eqs '^some avg10=[0-9]{2}' /proc/pressure/memory && echo memory stalls
+awk '/^MemTotal:/ { total = $2 } /^MemAvailable:/ && $2 < total / 50 { print "memory low" }' /proc/meminfo
 ${LIST_NODES}
 for file in /etc/systemd/system/quorate-${environment}-*.service; do
   file=\${file#*/quorate-${environment}-}
@@ -73,6 +77,7 @@ export async function readInventory(shell: Pick<HostShell, 'run'>, environment: 
     }),
     savedTables: all('saved'),
     isAllowlisted: all('fapolicyd').length > 0,
+    lacksMemory: all('memory').length > 0,
   };
 }
 

@@ -12,6 +12,7 @@ import {
   TPM_DEVICE,
   WRAPPING_PACKAGES,
 } from '../../schema/index.js';
+import { diskProblems } from './disk.js';
 import { foreignEngines, servedPort } from './foreign-engines.js';
 import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
@@ -60,8 +61,6 @@ const RPM_NAMES: Readonly<Record<string, string>> = {
   'openssh-client': 'openssh',
 };
 const PROCESSORS: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
-/** Two images, and room for the data of two nodes. */
-const MIN_MIB = 1024;
 /** The newest version of glibc's symbols that Node.js 24 links to. */
 const MIN_GLIBC = '2.28';
 /** What a node's table needs of nft and the kernel. */
@@ -146,19 +145,21 @@ export async function hostProblems(shell: HostShell, needs: HostRequirements): P
   const script = `[ -d /run/systemd/system ] || echo systemd
 command -v apt-get > /dev/null || ! command -v dnf > /dev/null || echo dnf
 echo processor $(uname -m)
-echo disk $(df -Pk /var/lib | awk 'NR == 2 { print int($(NF - 2) / 1024) }')
 (
 :
 ${forWrapping(needs)}
 )
 ${needs.addresses.some(hasPortBlock) ? forServices(needs) : forContainers(needs)}`;
-  const output = await shell.run('be examined', script);
+  const [output, ofDisk] = await Promise.all([
+    shell.run('be examined', script),
+    diskProblems(shell, needs.addresses.some(hasPortBlock)),
+  ]);
   const { port = PORTS.api } = needs;
   const lines = output.split('\n');
   const isServed = lines.includes(`port ${port}`) && (await foreignEngines(shell)).length > 0;
   const problemIn = (line: string) =>
     isServed && line === `port ${port}` ? servedPort(port) : problemOf(line.split(' '), needs, lines.includes('dnf'));
-  return [...lines.flatMap((line) => problemIn(line) ?? []), ...filterProblems(output)];
+  return [...lines.flatMap((line) => problemIn(line) ?? []), ...ofDisk, ...filterProblems(output)];
 }
 
 function installCommand(debianPackage: string, hasDnf: boolean): string {
@@ -188,10 +189,6 @@ function problemOf(
         problem: `its processor is ${value}, and the image is for ${architecture}`,
         fix: 'Set `architecture` in the properties of Platform.hosts.',
       };
-    case 'disk':
-      if (value === '') return { problem: 'its free disk space is unknown', fix: 'Make `df -Pk /var/lib` work on it.' };
-      if (Number(value) >= MIN_MIB) return null;
-      return { problem: `/var/lib has ${value} MiB free, expected ${MIN_MIB}`, fix: 'Free disk space.' };
     case 'network':
       return {
         problem: `${value} is in none of its networks`,
@@ -249,6 +246,11 @@ export function assertNoProblems({ host }: HostShell, problems: readonly HostPro
   if (problems.length === 0) return;
   const message = `the host ${host.address} cannot run a node: ${problems.map(({ problem }) => problem).join('; ')}`;
   throw new QuorateError('QRT-HOST-UNFIT', message, [...new Set(problems.map(({ fix }) => fix))].join(' '));
+}
+
+/** Checks only its disk. @throws QuorateError `QRT-HOST-UNFIT` */
+export async function assertDiskReady(shell: HostShell, runsServices: boolean): Promise<void> {
+  assertNoProblems(shell, await diskProblems(shell, runsServices));
 }
 
 /**

@@ -2,10 +2,11 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { type LoginOptions, loginName, SystemSsh } from '../../channel/index.js';
 import { endOfOutput, hasTerminal } from '../../lib/index.js';
-import { type Host, hasCode, QuorateError } from '../../schema/index.js';
+import { type Host, hasCode, QuorateError, UNWRITABLE_FIX } from '../../schema/index.js';
 import { accountOf, type Sudo, shareSudoPassword, sudoOn, verifySudo } from './sudo.js';
 
 const NOTE_AFTER_MS = 2_000;
+const DISK_REFUSAL = /No space left on device|Disk quota exceeded|Read-only file system|Input\/output error/;
 
 /** How a host is reached. */
 interface Way extends LoginOptions {
@@ -80,7 +81,9 @@ export class HostShell {
     throw new QuorateError(
       'QRT-HOST-COMMAND',
       `${loginName(this.host)} could not ${what}: ${endOfOutput(stderr) || `exit ${code}`}`,
-      '`quorate doctor` with the name of the environment shows what the host is missing.',
+      DISK_REFUSAL.test(stderr)
+        ? UNWRITABLE_FIX
+        : '`quorate doctor` with the name of the environment shows what the host is missing.',
     );
   }
 

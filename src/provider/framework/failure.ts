@@ -1,4 +1,4 @@
-import { maskShapes, QuorateError, reasonOf, visible } from '../../schema/index.js';
+import { maskShapes, QuorateError, reasonOf, visible, withDiskFix } from '../../schema/index.js';
 import { type Diagnostic, Interrupted, type PathStep } from '../protocol/index.js';
 
 /** The errors of independent checks, each of which becomes a diagnostic. */
@@ -18,7 +18,8 @@ export async function checkAll<T>(items: Iterable<T>, check: (item: T) => unknow
 }
 
 /** An error as Terraform prints it: operational ones with code and fix, others with what was being done. */
-export function failureDiagnostic(error: unknown, doing: string): Diagnostic {
+export function failureDiagnostic(thrown: unknown, doing: string): Diagnostic {
+  const error = withDiskFix(thrown, 'a local');
   if (error instanceof QuorateError) {
     return { severity: 'ERROR', summary: `${error.code}: ${error.message}`, detail: error.fix };
   }

@@ -8,12 +8,12 @@ import { temporaryDir } from '../../../support/state/temporary-dir.js';
 /** A server with these files, on which fapolicyd is active or not. */
 async function serverWith(files: Readonly<Record<string, string>>, isActive = true) {
   const cwd = await temporaryDir();
-  for (const [path, content] of Object.entries(files)) {
+  for (const [path, content] of Object.entries({ 'proc/meminfo': '', ...files })) {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
     writeFileSync(join(cwd, path), content);
   }
   const run = async (_: string, script: string) => {
-    const belowRoot = `systemctl() { ${isActive}; }; ip() { :; }\n${script.replaceAll(/ \/(etc|var\/lib)/g, ' $1')}`;
+    const belowRoot = `systemctl() { ${isActive}; }; ip() { :; }\n${script.replaceAll(/ \/(etc|var\/lib|proc\/(?:pressure|meminfo))/g, ' $1')}`;
     return (await execa('sh', ['-euc', belowRoot], { cwd })).stdout;
   };
   return { cwd, run, inventory: () => readInventory({ run }, 'unit-test') };
@@ -36,6 +36,18 @@ test.each([[[]], [['a-00000001']], [['a-00000001', 'a-00000002']]])(
     );
   },
 );
+
+test.for([
+  { stalled: '9.99', availableKib: 20_000, lacksMemory: false },
+  { stalled: '10.00', availableKib: 20_000, lacksMemory: true },
+  { stalled: '0.00', availableKib: 19_999, lacksMemory: true },
+])('a server that stalls for $stalled % with $availableKib KiB left lacks memory: $lacksMemory', async (row) => {
+  const server = await serverWith({
+    'proc/pressure/memory': `some avg10=${row.stalled} avg60=50.00 avg300=50.00 total=1\n`,
+    'proc/meminfo': `MemTotal:  1000000 kB\nMemFree:  1 kB\nMemAvailable:  ${row.availableKib} kB\n`,
+  });
+  expect(await server.inventory()).toMatchObject({ lacksMemory: row.lacksMemory });
+});
 
 const CONFIGURATION = 'etc/fapolicyd/fapolicyd.conf';
 
