@@ -136,9 +136,9 @@ export { type Build, isOlderBuild, THIS_BUILD } from './spec/build.js';
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
 export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
-export { deleteSpec, deployedBy, deployedWith, readSpec, writeSpec } from './spec/spec-store.js';
+export { deleteSpec, deployedBy, deployedWith, readSpec, writeMembers, writeSpec } from './spec/spec-store.js';
 export { lostSlots } from './status/lost-slots.js';
-export { type ClusterSummary, quorumLost, statusOf, takesPart, votersOf } from './status/report.js';
+export { type ClusterSummary, isSick, quorumLost, statusOf, takesPart, votersOf } from './status/report.js';
 export { virtualIpOf } from './status/virtual-ip.js';
 export { configure, configureAll, shareNamesCertificate } from './steps/configure.js';
 export {

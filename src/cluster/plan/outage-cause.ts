@@ -1,5 +1,5 @@
 import { quorumOf } from '../model/index.js';
-import { faultProblem } from '../node-faults.js';
+import { DISK_FAULTS, faultProblem } from '../node-faults.js';
 import { list, nodeOf, type PlanContext, verb } from './context.js';
 import { hasUsableData, unseenVoters, vaultBesideOpenBao } from './node-state.js';
 
@@ -51,6 +51,7 @@ function usualCause(ctx: PlanContext): OutageCause {
   const open = present.filter(({ sealed }) => sealed === false);
   const logs = (id = 'NODE') => `\`npx quorate logs ${environment} ${id}\``;
   const shut = present
+    .filter(({ faults }) => faults.every(({ kind }) => !DISK_FAULTS.includes(kind)))
     .filter(({ sealed, process }) => sealed === true || process === 'backing-off')
     .map(({ id }) => id);
   if (open.length < quorum && shut.length > 0) {
@@ -61,7 +62,9 @@ function usualCause(ctx: PlanContext): OutageCause {
     const node = ctx.desired.nodes.find((one) => one.id === id) ?? { id };
     return faults
       .filter(({ kind }) => kind !== 'audit' && kind !== 'unrecorded')
-      .map((fault) => faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment));
+      .map((fault) =>
+        faultProblem(fault.kind === 'leader' ? { ...fault, kind: 'log' } : fault, node, environment, false),
+      );
   });
   // The advice about firewalls is the same for every node.
   const cutOff = faulty.find(({ code }) => code === 'QRT-CUT-OFF');

@@ -25,7 +25,7 @@ export function statusOf(
 ): ClusterSummary {
   const voters = votersOf(observation);
   const nodes = nodesOf(observation, new Set(voters));
-  const live = nodes.filter((node) => node.voter && takesPart(node));
+  const live = nodes.filter((node) => node.voter && takesPart(node) && !isSick(observation, node.id));
   const custody = observation.observed.custody;
   return {
     environment: spec.environment,
@@ -59,6 +59,11 @@ export function votersOf({ observed }: Observation): string[] {
 /** Whether a node takes part in the cluster. */
 export function takesPart({ state, voter, follower }: StatusReport['nodes'][number]): boolean {
   return (state === 'active' || state === 'standby') && (voter || follower === true);
+}
+
+/** Whether its agent reports a fault. Such a node may still vote, but could not take over from another. */
+export function isSick({ nodes }: Observation, id: string): boolean {
+  return nodes.some(({ machine, status }) => machine.id === id && status !== null && status.faults.length > 0);
 }
 
 /** Too few voters are left to elect a leader, and the others have lost their machine or their data. */

@@ -16,7 +16,16 @@ const PER_MACHINE = [...CREATED_ROLES]
 export const SET_UP_RESOURCES = ['quorate_service', 'quorate_backup_server'];
 
 /** Attributes of the cluster that change when a machine is replaced. */
-const FOLLOWING = ['members', 'converged', 'down', 'membership_plan', 'plugins', 'executable_audit', 'second_leads'];
+const FOLLOWING = [
+  'members',
+  'converged',
+  'down',
+  'leaderless',
+  'membership_plan',
+  'plugins',
+  'executable_audit',
+  'second_leads',
+];
 
 /**
  * What a plan changes beside replacing the machines in these slots, by address: empty for a plan that heals and does

@@ -2,7 +2,7 @@
 import { faultProblem, membersOf, type Observation } from '../../cluster/index.js';
 import { type AgentCheck, deployCommand, type FaultKind, type Observations } from '../../schema/index.js';
 import type { ClusterObservation } from './check.js';
-import { type Finding, node, ok, type Problem, unknown } from './finding.js';
+import { type Finding, isProblem, node, ok, type Problem, unknown } from './finding.js';
 
 export type ObservedNode = Observation['nodes'][number];
 
@@ -47,25 +47,61 @@ const CHECK_OF_FAULT = {
   leader: 'replication',
   data: 'nodes',
   disk: 'nodes',
+  unwritable: 'nodes',
+  connections: 'nodes',
+  clock: 'clocks',
+  unreached: 'replication',
   audit: 'audit',
   unrecorded: 'audit',
 } as const satisfies Record<FaultKind, string>;
+
+/** What follows from a sick server. */
+export const SERVER_SYMPTOMS = [
+  'QRT-AUDIT-LOG',
+  'QRT-AUDIT-UNSHIPPED',
+  'QRT-CLIENT-PORT',
+  'QRT-CUT-OFF',
+  'QRT-DOWN',
+  'QRT-ELECTIONS',
+  'QRT-LEADER-UNKNOWN',
+  'QRT-NODE-DISK',
+  'QRT-PATH-BLOCKED',
+  'QRT-RESTARTS',
+  'QRT-SEALED',
+  'QRT-TOLERANCE',
+  'QRT-UNREACHABLE',
+];
+const OF_SERVER: readonly FaultKind[] = ['disk', 'unwritable', 'connections', 'clock'];
 
 /** The faults that the agents have found, of those kinds that this check reports. */
 export function faultsFor(observed: ClusterObservation, check: (typeof CHECK_OF_FAULT)[FaultKind]): Problem[] {
   const { observation, spec } = observed;
   const servers = observation.observed.cluster?.membership?.servers;
-  return observation.nodes.flatMap(({ machine, status }) => {
+  const problems = observation.nodes.flatMap(({ machine, status }) => {
     const faults = (status?.faults ?? []).filter(({ kind }) => CHECK_OF_FAULT[kind] === check);
     return faults.flatMap((fault) => {
       // A log that is full on purpose has a problem of its own.
       if (fault.kind === 'audit' && status?.audit?.refusing) return [];
       // A removed node of OpenBao continues as a standby, and its agent sees only that no log arrives.
       const isRemoved = fault.kind === 'log' && servers?.every(({ id }) => id !== machine.id);
-      const text = isRemoved ? removed(machine.id, spec.environment) : faultProblem(fault, machine, spec.environment);
-      return nodeProblem(observed, machine.id, text);
+      const hasLeader = observed.report.leader !== null;
+      const found = faultProblem(fault, machine, spec.environment, hasLeader);
+      const problem = nodeProblem(observed, machine.id, isRemoved ? removed(machine.id, spec.environment) : found);
+      return OF_SERVER.includes(fault.kind) ? { ...problem, explains: SERVER_SYMPTOMS } : problem;
     });
   });
+  return withLostLeader(problems, observed);
+}
+
+/** Causes that strike too many voters for a quorum also explain why there is no leader. */
+export function withLostLeader<T extends Finding>(findings: readonly T[], { report }: ClusterObservation): T[] {
+  const isCause = (finding: Finding): finding is Problem => isProblem(finding) && finding.explains !== undefined;
+  const struck = findings.flatMap((one) => (isCause(one) && one.subject.kind === 'node' ? one.subject.ids[0] : []));
+  const spared = report.nodes.filter(({ id, voter }) => voter && !struck.includes(id));
+  if (report.leader !== null || spared.length >= report.quorum) return [...findings];
+  return findings.map((one) =>
+    isCause(one) ? { ...one, severity: 'critical', explains: [...(one.explains ?? []), 'QRT-NO-LEADER'] } : one,
+  );
 }
 
 export type Text = Required<Pick<Problem, 'code' | 'message' | 'fix'>>;

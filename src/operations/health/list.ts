@@ -5,10 +5,10 @@ import * as blockers from './checks/blockers.js';
 import * as certificates from './checks/certificates.js';
 import * as clocks from './checks/clocks.js';
 import * as dates from './checks/dates.js';
-import * as disks from './checks/disks.js';
 import * as endpoint from './checks/endpoint.js';
 import * as engineRelease from './checks/engine-release.js';
 import * as leader from './checks/leader.js';
+import * as logins from './checks/logins.js';
 import * as mounts from './checks/mounts.js';
 import * as network from './checks/network.js';
 import * as nodes from './checks/nodes.js';
@@ -29,6 +29,7 @@ import * as workstation from './checks/project/workstation.js';
 import * as quorum from './checks/quorum.js';
 import * as recovery from './checks/recovery.js';
 import * as replication from './checks/replication.js';
+import * as resources from './checks/resources.js';
 import * as seal from './checks/seal.js';
 import * as servers from './checks/servers.js';
 import * as settings from './checks/settings.js';
@@ -67,13 +68,14 @@ const TOPICS: readonly { readonly CHECKS: readonly AnyCheck[] }[] = [
   endpoint,
   seal,
   certificates,
-  disks,
+  resources,
   clocks,
   snapshots,
   // What the checks above find explains why a deploy is needed, and why a login fails.
   settings,
   takeover,
   mounts,
+  logins,
   background,
   network,
   stability,

@@ -1,4 +1,5 @@
 import type { ObservedNode } from '../../model/index.js';
+import { DISK_FAULTS } from '../../node-faults.js';
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, type Stage, step, together, waitedFor, waitFor } from '../decision.js';
 import { outageCause } from '../outage-cause.js';
@@ -100,7 +101,8 @@ function startAgain(ctx: PlanContext): Decision | null {
     if (!voter || !report?.hasData || report.removed === true || report.listener !== 'public') return false;
     const isSealed = report.sealed === true && (report.shares ?? 0) > 0;
     const exits =
-      report.process === 'backing-off' && report.faults.every(({ kind }) => kind !== 'data' && kind !== 'disk');
+      report.process === 'backing-off' &&
+      report.faults.every(({ kind }) => kind !== 'data' && !DISK_FAULTS.includes(kind));
     return (isSealed || exits) && recordOf(ctx, id).startAskedAt === null;
   });
   return together(

@@ -1,6 +1,6 @@
 import type { FaultKind } from '../../../schema/index.js';
 import { hasLeft, type ObservedNode } from '../../model/index.js';
-import { CUT_OFF_CODE, faultProblem } from '../../node-faults.js';
+import { CUT_OFF_CODE, DISK_FAULTS, faultProblem } from '../../node-faults.js';
 import { list, nodeOf, type PlanContext, recordOf } from '../context.js';
 import { type Decision, held, step, together, waitedFor, waitFor } from '../decision.js';
 import { loadTime } from '../gate.js';
@@ -77,27 +77,26 @@ export function wakeStandingStill(ctx: PlanContext, missing: readonly string[]):
   );
 }
 
-/** How long a disk that hangs may take to come back, milliseconds. Waiting longer has not helped. */
+/** How long a disk that hangs or rejects writes may take to come back, milliseconds. Waiting longer has not helped. */
 const DISK_BACK = 20_000;
 
-/** What is to be done while disks of these nodes hang: wait for a moment, then name them. Null when none does. */
+/** What is to be done while disks of these nodes fail: wait for a moment, then name them. Null when none does. */
 export function awaitDisks(ctx: PlanContext, nodes: readonly string[]): Decision | null {
-  const hanging = nodes.filter((id) => hasFault(ctx, id, 'disk'));
-  if (hanging.length === 0) return null;
+  const failing = nodes.flatMap((id) => {
+    const fault = nodeOf(ctx, id).report?.faults.find(({ kind }) => DISK_FAULTS.includes(kind));
+    return fault ? [{ id, ...faultProblem(fault, { id }, ctx.desired.environment, ctx.leader !== null) }] : [];
+  });
+  const [first] = failing;
+  if (first === undefined) return null;
+  const ids = failing.map(({ id }) => id);
+  const joined = (what: 'message' | 'fix') => [...new Set(failing.map((problem) => problem[what]))].join(' ');
   return waitFor(ctx, {
     phase: 'join',
     until: 'live',
-    nodes: hanging,
-    reason: `${list(hanging)}: the disk does not answer, and the engine continues when it does`,
+    nodes: ids,
+    reason: `${list(ids)}: the disk takes no writes, and the engine continues when it does`,
     patience: DISK_BACK,
-    late: () => {
-      const problems = hanging.flatMap((id) => {
-        const fault = nodeOf(ctx, id).report?.faults.find(({ kind }) => kind === 'disk');
-        return fault ? [faultProblem(fault, { id }, ctx.desired.environment)] : [];
-      });
-      const joined = (what: 'message' | 'fix') => [...new Set(problems.map((problem) => problem[what]))].join(' ');
-      return held('QRT-DISK-HANGS', `${joined('message')}.`, joined('fix'));
-    },
+    late: () => held(first.code, `${joined('message')}.`, joined('fix')),
   });
 }
 

@@ -2,7 +2,7 @@
 import { list, takesPart } from '../../../cluster/index.js';
 import { NodeAccess } from '../../../drivers/index.js';
 import { ipOf, type PathFailure } from '../../../schema/index.js';
-import type { ObservedNode } from '../agents.js';
+import { type ObservedNode, withLostLeader } from '../agents.js';
 import type { Check, ClusterObservation } from '../check.js';
 import { type Finding, isProblem, node, ok, type Problem, unknown } from '../finding.js';
 import { acceptsConnection } from '../firewalls.js';
@@ -17,11 +17,14 @@ interface Target {
   readonly access: NodeAccess | undefined;
 }
 
+/** What follows from a blocked cluster port. */
+const RAFT_SYMPTOMS = ['QRT-CUT-OFF', 'QRT-TOLERANCE'];
+
 /** Whether the other nodes can open new connections to each node. */
 export const peers: Check<'cluster'> = {
   name: 'peers',
   observes: 'cluster',
-  run: (observed) => targetsOf(observed).map(peerFinding),
+  run: (observed) => withLostLeader(targetsOf(observed).map(peerFinding), observed),
 };
 
 /**
@@ -72,10 +75,18 @@ function peerFinding(one: Target): Finding {
     const open = paths.find(({ state }) => state === 'unknown');
     return open ? unknown(`${open.from.machine.id} has not reached ${target.machine.id} lately`) : ok();
   }
-  if (!access || access.shutOutServers.isEmpty) return blockedPath(target, blocked);
-  if (access.shutOutClients.isEmpty || contradictsProbes(one)) return firewallProblem(target, access);
+  const stopsRaft = pathsTo(nodes, target, 'cluster').some(({ state }) => state === 'bad');
+  const effects = stopsRaft && { explains: RAFT_SYMPTOMS };
+  if (!access || access.shutOutServers.isEmpty) return { ...blockedPath(target, blocked), ...effects };
+  if (access.shutOutClients.isEmpty || contradictsProbes(one))
+    return { ...firewallProblem(target, access), ...effects };
   // The check of the clients reports this firewall.
-  return { ...blockedPath(target, blocked), subject: node(target.machine.id), explainedBy: ['QRT-HOST-FIREWALL'] };
+  return {
+    ...blockedPath(target, blocked),
+    ...effects,
+    subject: node(target.machine.id),
+    explainedBy: ['QRT-HOST-FIREWALL'],
+  };
 }
 
 /** The paths from the other servers to the clients' port. */

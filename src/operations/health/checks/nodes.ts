@@ -92,10 +92,14 @@ function silentHosts({ observation, report }: ClusterObservation): Problem[] {
     const there = silent.filter((machine) => machine.host === host);
     const ids = there.map(({ id }) => id);
     const removals = ids.map((id) => `\`quorate node remove ${environment} ${id} --lost\``).join(' and ');
+    const ifDead =
+      report.leader === null
+        ? `If too many hosts are dead for a quorum, run \`quorate recover quorum ${environment} --lost ${silent.map(({ id }) => id).join(' ')}\`.`
+        : `If it is dead, run ${removals}, put another host in its place in the stack, and deploy.`;
     const text = there.find(({ refusal }) => refusal)?.refusal ?? {
       code: 'QRT-HOST-UNREACHABLE',
       message: `neither ${ids.join(', ')} nor its host ${host} answers; without it, ${spare} more hosts may fail`,
-      fix: `If the host is off, switch it on: its node starts by itself. If it is dead, run ${removals}, put another host in its place in the stack, and deploy.`,
+      fix: `If the host is off, switch it on: its node starts by itself. If it has a new address, put that into the stack, and deploy. ${ifDead}`,
     };
     return { ...text, severity: 'error', subject: node(...ids) };
   });

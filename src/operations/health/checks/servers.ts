@@ -1,10 +1,12 @@
 import { list } from '../../../cluster/index.js';
-import { earlierNodesIn, staleIn, staleNode, unclearNodes } from '../../../environment/index.js';
+import { earlierNodesIn, movedNode, staleIn, staleNode, unclearNodes } from '../../../environment/index.js';
 import type { ServerFindings, Stray } from '../../../platforms/index.js';
 import { deployCommand, hasPortBlock } from '../../../schema/index.js';
+import { SERVER_SYMPTOMS, withLostLeader } from '../agents.js';
 import type { Check, DetailedObservation } from '../check.js';
 import { node, ok, type Problem, server, unknown } from '../finding.js';
 import { NODE_SYMPTOMS } from './operations.js';
+import { MEMORY_FIX } from './resources.js';
 
 /** What only the servers themselves show: stale nodes, files of another owner, and firewall rules that will do harm. */
 export const servers: Check<'details'> = {
@@ -18,12 +20,41 @@ export const servers: Check<'details'> = {
     const isExamined = (address: string) => examined.some(({ host }) => host.address === address);
     return [
       ...examined.flatMap((one) => one.misowned.map((id) => misownedFiles(spec.environment, one, id))),
+      ...withLostLeader(
+        examined.flatMap((one) => [...movedNodes(observed, one), ...starvedNodes(observed, one)]),
+        observed,
+      ),
       ...strayNodes(observed),
       ...examined.flatMap(firewallRisks),
       ...hosts.map((address) => (isExamined(address) ? ok() : unknown(`${address} was not examined`))),
     ];
   },
 };
+
+/** The nodes of other servers are reported as misplaced. */
+function movedNodes({ report }: DetailedObservation, { host, moved, strays }: ServerFindings): Problem[] {
+  return moved
+    .filter(({ id }) => strays.every((stray) => stray.id !== id))
+    .map((one) => {
+      const { code, message, fix } = movedNode(report.environment, host.address, one, report.leader !== null);
+      const explains = [...SERVER_SYMPTOMS, 'QRT-MACHINE-START'];
+      return { code, severity: 'error', subject: node(one.id), explains, message, fix };
+    });
+}
+
+/** Without memory, an agent cannot report that it has none. */
+function starvedNodes({ report }: DetailedObservation, { host, starved }: ServerFindings): Problem[] {
+  return report.nodes
+    .filter((one) => starved.includes(one.id) && (one.state === 'down' || one.state === 'unknown'))
+    .map(({ id }) => ({
+      code: 'QRT-NODE-MEMORY',
+      severity: 'error',
+      subject: node(id),
+      explains: SERVER_SYMPTOMS,
+      message: `${host.address} has run out of memory, and ${id} does not answer`,
+      fix: MEMORY_FIX,
+    }));
+}
 
 function strayNodes({ spec: { environment }, observation: { observed }, servers }: DetailedObservation): Problem[] {
   const earlier = earlierNodesIn(servers);

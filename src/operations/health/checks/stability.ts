@@ -8,6 +8,8 @@ import { CLUSTER, node, ok, type Problem } from '../finding.js';
 const MINUTE_MS = 60_000;
 const WINDOW_MS = 15 * MINUTE_MS;
 const QUIET_MS = 2 * MINUTE_MS;
+/** For this long after an engine has run out of memory, that explains why it does not serve. */
+const STARVED_MS = 30_000;
 const RESTARTS = 3;
 const ELECTIONS = 4;
 
@@ -48,9 +50,11 @@ function restartProblem(id: string, exits: readonly EngineExit[], environment: s
   const advice = exits.some(({ how }) => how === OUT_OF_MEMORY)
     ? 'Give its machine more memory, or raise the limit of its service.'
     : `Find the cause with \`quorate logs ${environment} ${id}\`, and \`journalctl\` on its machine. SIGKILL often means that memory ran out.`;
+  const isStarved = exits.some(({ how, ago_ms }) => how === OUT_OF_MEMORY && ago_ms < STARVED_MS);
   return {
     code: 'QRT-RESTARTS',
-    severity: isRecurring(exits, RESTARTS) ? 'error' : 'notice',
+    severity: isStarved || isRecurring(exits, RESTARTS) ? 'error' : 'notice',
+    ...(isStarved && { explains: ['QRT-DOWN', 'QRT-SEALED', 'QRT-UNREACHABLE', 'QRT-TOLERANCE'] }),
     subject: node(id),
     message: `the engine of ${id} has restarted unexpectedly ${summaryOf(exits)}`,
     fix: `${advice} This clears some minutes after the last restart.`,

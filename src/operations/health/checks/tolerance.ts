@@ -1,4 +1,4 @@
-import { takesPart, unanswered, votersOf } from '../../../cluster/index.js';
+import { isSick, takesPart, unanswered, votersOf } from '../../../cluster/index.js';
 import { deployCommand } from '../../../schema/index.js';
 import { hasSilentHost } from '../agents.js';
 import type { Check } from '../check.js';
@@ -18,7 +18,9 @@ export const tolerance: Check<'cluster'> = {
     const late = unanswered(observation.observed).filter((id) => voters.includes(id));
     const atBest = report.failure_tolerance + Math.max(onSilentHosts.length, late.length);
     if (atBest >= designed && voters.length >= desired.length) return [ok()];
-    const live = report.nodes.filter((one) => one.voter && takesPart(one)).map(({ id }) => id);
+    const live = report.nodes
+      .filter((one) => one.voter && takesPart(one) && !isSick(observation, one.id))
+      .map(({ id }) => id);
     const missing = [...new Set([...desired, ...voters])].filter((id) => !live.includes(id));
     return [
       {
@@ -33,6 +35,9 @@ export const tolerance: Check<'cluster'> = {
           'QRT-NOT-A-VOTER',
           'QRT-REMOVED',
           'QRT-GHOST-VOTER',
+          'QRT-AUDIT-LOG',
+          'QRT-AUDIT-FULL',
+          'QRT-CLUSTER-PORT',
         ],
         isNormalInOperations: true,
         message: `${report.failure_tolerance} more nodes may fail; the cluster was designed for ${designed}`,

@@ -10,6 +10,8 @@ export interface NodeChange {
   readonly silent?: boolean;
   readonly engine?: Partial<AgentStatus['engine']>;
   readonly disk?: AgentStatus['disk'];
+  readonly inodes?: AgentStatus['inodes'];
+  readonly memory?: AgentStatus['memory'];
   readonly skewMs?: number;
   readonly faults?: AgentStatus['faults'];
 }
@@ -27,6 +29,7 @@ export function observationOf(
       disk = null,
       skewMs = 0,
       faults = [],
+      ...resources
     } = changes[id] ?? {};
     const current = observed.nodes.find((node) => node.id === id);
     if (!current) throw new Error(`the look has no ${id}`);
@@ -34,7 +37,7 @@ export function observationOf(
     const view = { id, slot, zone: 'zone-1', address: `${id}.test`, image: 'sha256:1', state: machine, claimed: true };
     return {
       machine: view,
-      status: silent ? null : { ...status(id === observed.cluster?.active, engine, faults), disk },
+      status: silent ? null : { ...status(id === observed.cluster?.active, engine, faults), disk, ...resources },
       skewMs: silent ? null : skewMs,
       observed: current,
     };

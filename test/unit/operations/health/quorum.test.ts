@@ -49,6 +49,30 @@ test('voters with damaged data do not count as survivors', async () => {
   expect(await text(damaged(B))).not.toContain('QRT-QUORUM-LOST');
 });
 
+test.for(['log', 'data', 'disk', 'unwritable'] as const)(
+  'the fix of the fault `%s` offers a new or rejoining node only while there is a leader',
+  async (kind) => {
+    const faults = [{ kind, since: '2026-01-01T00:00:00Z', reason: 'a reason' }];
+    const sickIn = (observed: Observed) =>
+      text(observationOf({ [B]: { faults } }, withReport(observed, B, { faults })));
+    expect(await sickIn(running(THREE))).toMatch(/node rejoin|quorate heal/);
+    expect(await sickIn(LEADERLESS)).not.toMatch(/node rejoin|quorate heal/);
+  },
+);
+
+test('sick servers explain a missing leader only if too few others are left', async () => {
+  const faults = [{ kind: 'unwritable' as const, since: '2026-01-01T00:00:00Z', reason: 'it is full' }];
+  const problemsWith = async (...sick: string[]) => {
+    const observed = observationOf(Object.fromEntries(sick.map((id) => [id, { faults }])), LEADERLESS);
+    return (await statusFrom(clusterOf(observed))).problems;
+  };
+  const noLeader = async (...sick: string[]) =>
+    (await problemsWith(...sick)).find(({ code }) => code === 'QRT-NO-LEADER');
+  expect(await noLeader(B)).toEqual(expect.not.objectContaining({ explained_by: expect.anything() }));
+  expect(await noLeader(B, C)).toMatchObject({ explained_by: 'QRT-DISK-UNWRITABLE' });
+  expect((await problemsWith(B, C))[0]).toMatchObject({ code: 'QRT-DISK-UNWRITABLE', severity: 'critical' });
+});
+
 test('machines that have only stopped are started first, because that loses nothing', async () => {
   expect((await cause(observationOf({ [B]: STOPPED, [C]: STOPPED }, LEADERLESS)))[1]).toMatch(
     new RegExp(`deploy test.*recover quorum test --lost ${B} ${C}`),
