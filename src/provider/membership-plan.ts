@@ -56,6 +56,7 @@ export function planMembership(
   if (!needsDeploy(ctx)) return false;
   ctx.set('converged', true);
   ctx.set('down', []);
+  ctx.set('leaderless', null);
   ctx.set('drift', []);
   // Machines that waited for the cluster of another site get one of their own.
   if (prior?.cluster_id === '' && config.standby_of === null) ctx.unknown('cluster_id');

@@ -260,6 +260,8 @@ export const quorumVerdict = z.object({
   settings: z.array(safeText).optional(),
   /** Present if the destroyed nodes had no cluster when last observed, as after `adopt --leave`. */
   empty: z.literal(true).optional(),
+  /** Present if the plan found no active node: the verdict `kept` then only says that it does no further harm. */
+  leaderless: z.literal(true).optional(),
 });
 export type QuorumVerdict = z.infer<typeof quorumVerdict>;
 

@@ -84,7 +84,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
     const verdict = current?.observation ? isConverged(current.spec, current.observation) : 'unknown';
     if (!current?.observation || verdict === 'unknown') {
       warn(`the cluster of ${prior.environment} could not be observed`, whyUnseen(current));
-      return { ...protection, membership_plan: null };
+      return { ...protection, leaderless: current?.observation ? true : null, membership_plan: null };
     }
     const { spec, observation, special } = current;
     const { secured, opState, cluster: running } = observation.observed;
@@ -128,6 +128,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       executable_audit: special === null ? prior.executable_audit : [...special.executableAudit],
       auth_contents: special?.authContents ?? null,
       second_leads: opState.secondLeads || null,
+      leaderless: (running === null && 'clusterId' in observation.observed.custody) || null,
       membership_plan: null,
     };
   },
@@ -148,6 +149,7 @@ export const cluster = defineResource(quorateCluster).handledBy({
       stranded_snapshots: null,
       auth_contents: null,
       second_leads: observation.observed.opState.secondLeads || null,
+      leaderless: null,
       membership_plan: null,
     };
   },

@@ -124,16 +124,17 @@ function interruptionOf(cluster: QuorumVerdict): SafeText | null {
   if (verdict === 'destroyed') return cluster.empty ? null : say`every client loses access`;
   if (verdict === 'unclear') return say`interruptions are not known before the apply`;
   if (verdict === 'bootstrap') return null;
+  if (cluster.leaderless) return say`requests fail until a node is active`;
   if (has('restore')) return say`requests fail while the snapshot is restored`;
   if (moments.some(({ shortfall }) => shortfall)) return say`requests fail while there is no quorum`;
   if (has('migrateSeal')) return say`writes pause while the seal migrates`;
   if (has('restart') && voters.before === 1) return say`requests fail while the only node restarts`;
   // With a peer seal, the new nodes restart to rotate its key.
-  if (replacesAll(cluster) && has('restart')) return say`writes pause twice, for about 1 s each`;
-  if (has('stepDown') || replacesAll(cluster)) return say`writes pause for about 1 s`;
+  if (replacesAll(cluster) && has('restart')) return say`writes pause twice, for 1 to 2 s each, or longer under load`;
+  if (has('stepDown') || replacesAll(cluster)) return say`writes pause for 1 to 2 s, or longer under load`;
   // A plan does not know which node is the leader.
   return positions(cluster, 'remove').length > votersDown(cluster) || has('restart')
-    ? say`writes pause for about 1 s if the leader is affected`
+    ? say`writes pause for 1 to 2 s if the leader is affected, or longer under load`
     : null;
 }
 

@@ -225,5 +225,5 @@ export const CLUSTER: Rows<StateOf<(typeof quorateCluster)['attributes']>> = {
   },
   deletion_protection: { default: true, judge: direction({ down: { related: ['QRV-PROTECTION-OFF'] } }) },
   ...derived('environment', 'id', 'cluster_id', 'converged', 'down', 'drift', 'plugins', 'executable_audit'),
-  ...derived('auth_contents', 'second_leads', 'stranded_snapshots', 'membership_plan'),
+  ...derived('auth_contents', 'second_leads', 'leaderless', 'stranded_snapshots', 'membership_plan'),
 };

@@ -190,6 +190,9 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   second_leads: computed(z.boolean().nullable(), {
     description: 'True while the non-voters (followers) have taken the cluster over, for reviews; else null.',
   }),
+  leaderless: computed(z.boolean().nullable(), {
+    description: 'True if the last refresh found no active node, for reviews; else null.',
+  }),
   stranded_snapshots: computed(z.array(z.string()).nullable(), {
     description:
       'Snapshots on former members that fit on no member; planned as null, which deletes those that still do not.',

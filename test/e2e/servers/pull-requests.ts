@@ -61,6 +61,6 @@ export function pullRequests(scenario: Scenario): void {
     expect(review.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
       { code: 'QRV-QUORUM-TOLERANCE' },
     ]);
-    expect(report).toMatch(/writes pause for about 1 s$/m);
+    expect(report).toMatch(/writes pause for 1 to 2 s, or longer under load$/m);
   });
 }

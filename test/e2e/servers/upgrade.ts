@@ -83,7 +83,9 @@ export function upgrade(scenario: Scenario): void {
     team.commit('Upgrade prod', team.colleague);
     expect(team.version).toBe(NEW);
     const { stdout: review } = await team.colleague.quorate(['diff', 'prod']);
-    expect(review).toMatch(/^prod: openbao \S+ → \S+, blue\/green$.*writes pause for about 1 s$/ms);
+    expect(review).toMatch(
+      /^prod: openbao \S+ → \S+, blue\/green$.*writes pause for 1 to 2 s, or longer under load$/ms,
+    );
     expect.soft(/^Review of .*?^fingerprint /ms.exec(review)?.[0].split('\n').length, review).toBeLessThanOrEqual(30);
 
     const collide = async () => {

@@ -32,11 +32,16 @@ export function quorumSection(verdicts: readonly QuorumVerdict[]): string {
   return `<section><h2 id="quorum">Quorum</h2><div class="card">${clusters}</div></section>`;
 }
 
+function pillOf({ verdict, leaderless }: QuorumVerdict): string {
+  if (verdict === 'kept' && leaderless) return '<span class="pill unclear">no leader</span>';
+  return `<span class="pill ${verdict}">${WORDS[verdict]}</span>`;
+}
+
 function cluster(verdict: QuorumVerdict): string {
   const versions = engineChange(verdict.engine);
   const engine = versions === null ? '' : ` · ${text(versions)}`;
   const header =
-    `<header><span class="pill ${verdict.verdict}">${WORDS[verdict.verdict]}</span><strong>${text(verdict.headline)}</strong></header>` +
+    `<header>${pillOf(verdict)}<strong>${text(verdict.headline)}</strong></header>` +
     `<p class="sub"><span class="mono">${text(verdict.cluster)}</span>${engine}</p>`;
   if (verdict.moments.length === 0) return `<div class="cluster">${header}</div>`;
   const phases = phasesOf(verdict.moments);

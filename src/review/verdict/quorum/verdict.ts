@@ -5,6 +5,7 @@ import type { Masker } from '../../mask/masker.js';
 import { counted, joined, type SafeText, say } from '../../mask/safe-text.js';
 import type { Finding, Moment, QuorumVerdict } from '../../model.js';
 import { describeNewCluster } from '../../naming/new-cluster.js';
+import { field } from '../../value/json.js';
 import { type Draft, findingOf } from '../draft.js';
 import { balancerFindings } from './balancer.js';
 import type { QuorumContext } from './context.js';
@@ -54,8 +55,13 @@ export function judgeQuorum(ctx: QuorumContext, masker: Masker): Judgement {
       membership_plan: membershipPlanOf(ctx, masker),
       ...(cluster?.action === 'create' && { settings: describeNewCluster(cluster, masker) }),
       ...(isEmpty && { empty: true }),
+      ...(isLeaderless(ctx) && { leaderless: true }),
     },
   };
+}
+
+function isLeaderless({ cluster }: QuorumContext): boolean {
+  return field(cluster?.raw.change.before, 'leaderless') === true;
 }
 
 function kindOf(ctx: QuorumContext, findings: readonly Finding[]): QuorumVerdict['verdict'] {
@@ -96,14 +102,15 @@ function headlineOf(
     case 'untouched':
       return say`the cluster is not touched`;
     case 'kept':
-      parts.push(toleranceText(lowest, deadBefore));
+      parts.push(toleranceText(lowest, deadBefore, isLeaderless(ctx)));
       return deadBefore === 0
         ? joined(parts, ', ')
         : say`${joined(parts, ', ')} (${counted(deadBefore, 'voter is', 'voters are')} down now)`;
   }
 }
 
-function toleranceText(lowest: number | null, deadBefore: number): SafeText {
+function toleranceText(lowest: number | null, deadBefore: number, leaderless: boolean): SafeText {
+  if (leaderless && (lowest ?? 0) >= 0) return say`no active node was found: the cluster may be down`;
   if (lowest === null) return say`quorum kept`;
   if (lowest >= 0) return say`quorum kept: lowest tolerance ${lowest}`;
   return deadBefore > 0

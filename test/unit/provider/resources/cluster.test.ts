@@ -34,6 +34,7 @@ const STATE: Values = {
   executable_audit: [],
   auth_contents: null,
   second_leads: null,
+  leaderless: null,
   stranded_snapshots: null,
   membership_plan: null,
 };

@@ -62,6 +62,19 @@ describe('a blue/green plan of our own stack', () => {
   });
 });
 
+describe('the same plan for a cluster without an active node', () => {
+  it('does not promise a quorum', () => {
+    const changes = edited(blueGreen(), 'quorate_cluster', (one) => ({
+      ...one,
+      before: { ...(one.before as object), leaderless: true },
+    }));
+    expect(reviewSynthetic(changes).quorum[0]).toMatchObject({
+      leaderless: true,
+      headline: '3 machines replaced, no active node was found: the cluster may be down',
+    });
+  });
+});
+
 describe('the same plan without create_before_destroy', () => {
   it('is blocked: all voters are destroyed at once', () => {
     const review = reviewSynthetic(blueGreen({ createBeforeDestroy: false }));
