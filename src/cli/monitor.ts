@@ -21,7 +21,7 @@ export function monitorCommand(io: CommandIO = processIO): Command {
     .requiredOption('--out <dir>', 'directory for the files; existing ones are replaced')
     .option(
       '--manual <url>',
-      'URL at which your team reads the docs directory; alerts link to its guides (default: its path in the project)',
+      'URL at which your team reads the docs directory; alerts link to its reference (default: they name runbook.md in the directory)',
       urlOf,
     )
     .option('--json', 'print the names of the files as JSON', false)

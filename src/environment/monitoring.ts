@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { readSpec } from '../cluster/index.js';
 import { knownReleaseData } from '../engine/index.js';
 import { writeFileAtomically } from '../lib/index.js';
@@ -26,12 +26,16 @@ const monitoring = () => import('../monitoring/index.js');
  * @throws QuorateError `QRT-MONITORING-FOLDER` when the directory cannot be written
  */
 export async function writeMonitoring(environment: Environment, dir: string, manual: string): Promise<string[]> {
-  const { alertRules, dashboard, scrapeConfiguration, ...names } = await monitoring();
+  const { alertRules, dashboard, runbook, scrapeConfiguration, ...names } = await monitoring();
   const { name, paths } = environment;
   const discovery = await environment.discovery();
+  const [project, isUrl] = [dirname(paths.root), URL.canParse(manual)];
+  const docs = isUrl ? manual.replace(/\/+$/, '') : relative(dir, join(project, manual));
+  const page = isUrl ? `${docs}/reference/alerts.md` : relative(project, join(dir, names.RUNBOOK_FILE));
   const files = {
     'prometheus.yml': scrapeConfiguration({ environment: name, dir, discovery }),
-    [names.RULES_FILE]: alertRules(name, manual, await knownReleaseData(process.env, Date.now())),
+    [names.RULES_FILE]: alertRules(name, page, await knownReleaseData(process.env, Date.now())),
+    [names.RUNBOOK_FILE]: runbook(name, docs),
     'dashboard.json': dashboard(name),
   };
   try {

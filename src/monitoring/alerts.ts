@@ -6,6 +6,7 @@ import {
   shippedReleaseData,
 } from '../schema/index.js';
 import { observationAlerts } from './observation-alerts.js';
+import { resourceAlerts } from './resource-alerts.js';
 import { selectors } from './scrape.js';
 
 /** An alert as people see it, and the condition that raises it. Texts may contain templates of Prometheus. */
@@ -47,6 +48,7 @@ export function alerts(environment: string, releases: ReleaseData = shippedRelea
     ...quorumAlerts(environment),
     ...nodeAlerts(environment),
     ...observationAlerts(environment),
+    ...resourceAlerts(environment),
     ...backgroundAlerts(environment),
     ...careAlerts(environment, releases),
   ];
@@ -109,8 +111,10 @@ function quorumAlerts(environment: string): Alert[] {
 
 function nodeAlerts(environment: string): Alert[] {
   const { of, up } = selectors(environment);
-  const free = of('quorate_disk_free_bytes');
   const auditFault = of('quorate_node_fault', ',kind=~"audit|unrecorded"');
+  // Without a leader, every node that is left looks cut off.
+  const cutOff = of('quorate_node_fault', ',kind=~"log|leader"');
+  const leaderless = `${of('environment:quorate_engine_active:sum')} == 0`;
   // A new node is sealed, and its engine does not run yet. That is not a fault before it is admitted.
   const admitted = `${of('quorate_admitted')} == 1`;
   return [
@@ -135,7 +139,7 @@ function nodeAlerts(environment: string): Alert[] {
     {
       name: 'QuorateNodeApart',
       severity: 'warning',
-      when: `${of('quorate_node_fault')} == 1 unless ${auditFault}`,
+      when: `${of('quorate_node_fault')} == 1 unless ${auditFault} unless (${cutOff} and on (environment) ${leaderless})`,
       during: '2m',
       summary: '{{ $labels.node }} is not participating in its cluster ({{ $labels.kind }})',
       meaning: 'Its engine may run and answer, and still it counts as lost for the quorum.',
@@ -158,24 +162,6 @@ function nodeAlerts(environment: string): Alert[] {
       summary: 'The agent of {{ $labels.node }} does not answer',
       meaning: 'The machine may be lost, and its vote with it. Its engine may also continue without being watched.',
       guide: REPAIRS,
-    },
-    {
-      name: 'QuorateDiskFull',
-      severity: 'critical',
-      when: `${free} < 2 * 1024 ^ 3 and ${free} < 0.05 * ${of('quorate_disk_size_bytes')}`,
-      during: '5m',
-      summary: 'The disk of {{ $labels.node }} has {{ $value | humanize1024 }}B left',
-      meaning: 'With a full disk the node cannot store writes. If that happens to a majority, the cluster stops.',
-      guide: 'monitoring.md#low-disk-space',
-    },
-    {
-      name: 'QuorateDiskFilling',
-      severity: 'warning',
-      when: `${free} < 4 * (${free} offset 6h - ${free})`,
-      during: '1h',
-      summary: 'The disk of {{ $labels.node }} is full within a day',
-      meaning: 'That is the rate of the last six hours. All nodes write the same data, so the others may follow.',
-      guide: 'monitoring.md#low-disk-space',
     },
     {
       name: 'QuorateCertificateEnding',
@@ -209,31 +195,30 @@ function backgroundAlerts(environment: string): Alert[] {
       during: '5m',
       guide: 'monitoring.md#background-work-that-fails',
     }) as const;
-  const details = `\`npx quorate status ${environment}\` shows the mount and the error.`;
   return [
     {
       ...failing('revocation'),
       name: 'QuorateRevocationsFailing',
       summary: `${environment} cannot revoke {{ $value | humanize }} leases`,
-      meaning: `The quorum is not in danger, but expired credentials may still work. ${details}`,
+      meaning: 'The quorum is not in danger, but expired credentials may still work.',
     },
     {
       ...failing('rotation'),
       name: 'QuorateRotationsFailing',
       summary: `${environment} cannot rotate {{ $value }} static roles`,
-      meaning: `The quorum is not in danger, but old passwords stay in use. ${details}`,
+      meaning: 'The quorum is not in danger, but old passwords stay in use.',
     },
     {
       ...failing('crl'),
       name: 'QuorateCrlStale',
       summary: `A CRL of ${environment} was not rebuilt`,
-      meaning: `The quorum is not in danger, but clients that check an expired CRL reject its issuer's certificates. ${details}`,
+      meaning: "The quorum is not in danger, but clients that check an expired CRL reject its issuer's certificates.",
     },
     {
       ...failing('periodic'),
       name: 'QuoratePeriodicTaskFailing',
       summary: `A periodic task of a mount of ${environment} fails`,
-      meaning: `The quorum is not in danger, but the mount does not clean up or roll back. ${details}`,
+      meaning: 'The quorum is not in danger, but the mount does not clean up or roll back.',
     },
   ];
 }
@@ -295,12 +280,21 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
     {
       name: 'QuorateRequestsFailing',
       severity: 'warning',
-      // The engine is asked every five minutes. An election or a rollout is over before this has lasted long enough.
+      // An election or a rollout is over before this has lasted long enough.
       when: `sum by (environment) (increase(${of('quorate_requests_failed')}[10m])) > 10`,
       during: '15m',
       summary: `${environment} failed to answer {{ $value | humanize }} requests in ten minutes`,
       meaning: 'The quorum is not in danger, but clients keep getting server errors.',
       guide: 'monitoring.md#requests-that-fail',
+    },
+    {
+      name: 'QuorateLoginsRefused',
+      severity: 'critical',
+      when: `max by (environment) (${of('quorate_auth_methods_refusing')}) > 0`,
+      during: '2m',
+      summary: `An auth method of ${environment} refuses every login`,
+      meaning: 'The quorum is not in danger, but the clients of that method get no token.',
+      guide: 'monitoring.md#refused-logins',
     },
     {
       name: 'QuorateLeasesGrowing',
@@ -319,7 +313,7 @@ function careAlerts(environment: string, releases: ReleaseData): Alert[] {
       when: `count by (environment, name, version) (${old.join(' or ')})`,
       during: '1h',
       summary: `${environment} runs {{ $labels.name }} {{ $labels.version }}, which should be replaced`,
-      meaning: `The quorum is not in danger, but all nodes have known vulnerabilities, or get no more security fixes. Run \`npx quorate upgrade ${environment}\`.`,
+      meaning: 'The quorum is not in danger, but all nodes have known vulnerabilities, or get no more security fixes.',
       guide: 'releases.md',
     },
   ];

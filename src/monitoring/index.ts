@@ -1,5 +1,6 @@
 export { dashboard } from './dashboard.js';
 export { alertRules } from './rules.js';
+export { RUNBOOK_FILE, runbook } from './runbook.js';
 export {
   AUTHORITIES_FILE,
   type Discovery,

@@ -33,7 +33,7 @@ export function observationAlerts(environment: string) {
       when: `${of('quorate_engine_exits')} >= 3`,
       during: '1m',
       summary: 'The engine of {{ $labels.node }} has exited {{ $value }} times in an hour',
-      meaning: `Each time, the quorum is without it. \`npx quorate status ${environment}\` shows the cause.`,
+      meaning: 'Each time, the quorum is without it.',
       guide: 'monitoring.md#repeated-restarts',
     },
     {

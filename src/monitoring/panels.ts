@@ -39,6 +39,7 @@ const SERVING = {
 };
 const APPLIED = `(quorate_raft_applied_index${E} > 0)`;
 const CERTIFICATE_LEFT = `(quorate_certificate_not_after_seconds${E} > 0) - time()`;
+const REQUEST_RATE = `sum(rate(quorate_requests${E}[5m]))`;
 const SNAPSHOT_AGE = `environment:quorate_snapshot_age_seconds:min${E}`;
 
 /** The current state, in a row of small panels. */
@@ -93,6 +94,23 @@ export const HISTORY: readonly Panel[] = [
     series: { changes: `environment:quorate_leader_changes:1h${E}` },
   },
   {
+    title: 'Request rate',
+    description: 'Requests and logins a second that the leader handles',
+    series: { requests: REQUEST_RATE },
+    unit: 'reqps',
+  },
+  {
+    title: 'Request latency',
+    description: 'Mean time that the leader takes for one',
+    series: { mean: `sum(rate(quorate_request_seconds${E}[5m])) / ${REQUEST_RATE}` },
+    unit: 's',
+  },
+  {
+    title: 'Logins',
+    description: 'Accepted and refused logins a minute, by the type of their auth method',
+    series: { '{{type}} {{result}}': `60 * sum by (type, result) (rate(quorate_logins${E}[5m]))` },
+  },
+  {
     title: 'Failed requests',
     description: 'Requests a minute that the engine failed to answer; OpenBao counts those that it could not audit',
     series: { failed: `60 * sum(rate(quorate_requests_failed${E}[15m]))` },
@@ -128,6 +146,12 @@ export const HISTORY: readonly Panel[] = [
     title: 'Free disk',
     description: "Of the disk with the engine's data",
     series: { [NODE]: `quorate_disk_free_bytes${E} / quorate_disk_size_bytes${E}` },
+    unit: 'percentunit',
+  },
+  {
+    title: 'Available memory',
+    description: 'Of each machine, with caches counted as available',
+    series: { [NODE]: `quorate_memory_available_bytes${E} / quorate_memory_bytes${E}` },
     unit: 'percentunit',
   },
   {

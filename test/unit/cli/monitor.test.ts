@@ -11,19 +11,36 @@ test('writes the files and says what comes next', async () => {
   const { exitCode, stdout, stderr } = await call(monitorCommand, dir, ['test', '--out', 'watch/test']);
   expect({ exitCode, stdout }, stderr).toEqual({
     exitCode: 0,
-    stdout: 'wrote prometheus.yml, rules.yml, dashboard.json, ca.pem, targets.json to watch/test\n',
+    stdout: 'wrote prometheus.yml, rules.yml, runbook.md, dashboard.json, ca.pem, targets.json to watch/test\n',
   });
   expect(stderr).toContain('prometheus --config.file=watch/test/prometheus.yml');
+});
+
+async function annotationsIn(dir: string): Promise<{ alert: string; runbook_url: string; description: string }[]> {
+  const [{ rules }] = parse(await readFile(join(dir, 'rules.yml'), 'utf8')).groups;
+  return rules.flatMap(({ alert, annotations }: { alert?: string; annotations: object }) =>
+    alert ? { alert, ...annotations } : [],
+  );
+}
+
+test('every alert names a command, and links to its own section of a page that is written with it', async () => {
+  const { dir } = await deployedProject();
+  await call(monitorCommand, dir, ['test', '--out', 'watch']);
+  const page = await readFile(join(dir, 'watch/runbook.md'), 'utf8');
+  const annotations = await annotationsIn(join(dir, 'watch'));
+  expect(annotations.length).toBeGreaterThan(30);
+  for (const { alert, runbook_url, description } of annotations) {
+    expect(description).toMatch(/`npx quorate [a-z ]+ test\b/);
+    expect(runbook_url).toBe(`watch/runbook.md#${alert.toLowerCase()}`);
+    expect(page).toContain(`\n## ${alert}\n`);
+  }
 });
 
 test('alerts link to where people read the manual', async () => {
   const { dir } = await deployedProject();
   await call(monitorCommand, dir, ['test', '--out', '.', '--manual', 'https://git.example.com/docs/']);
-  const [{ rules }] = parse(await readFile(join(dir, 'rules.yml'), 'utf8')).groups;
-  const links = rules.flatMap(
-    ({ annotations }: { annotations?: { runbook_url: string } }) => annotations?.runbook_url ?? [],
-  );
-  expect(links).toContain('https://git.example.com/docs/guides/certificates.md');
+  const links = (await annotationsIn(dir)).map(({ runbook_url }) => runbook_url);
+  expect(links).toContain('https://git.example.com/docs/reference/alerts.md#quoratenoleader');
 });
 
 test('refuses a directory that it cannot make, and an environment that was not deployed', async () => {

@@ -102,6 +102,26 @@ const FAULTS: readonly Fault[] = [
     minutes: 6,
     fire: ['QuorateAgentDown', 'QuorateNoSpareNode'],
   },
+  {
+    what: 'the quorum is lost, so that the survivor finds no leader',
+    a: { quorate_engine_active: always(0) },
+    c: { 'quorate_node_fault,kind="leader"': always(1) },
+    minutes: 3,
+    fire: ['QuorateNoLeader'],
+  },
+  {
+    what: 'inodes and memory run short',
+    b: { quorate_disk_free_inodes: always(900), quorate_disk_inodes: always(1e6) },
+    c: { quorate_memory_available_bytes: always(1e8), quorate_memory_bytes: always(8e9) },
+    minutes: 6,
+    fire: ['QuorateInodesLow', 'QuorateMemoryLow'],
+  },
+  {
+    what: 'an auth method refuses everybody',
+    a: { quorate_auth_methods_refusing: always(1) },
+    minutes: 3,
+    fire: ['QuorateLoginsRefused'],
+  },
   { what: 'a disk is full', c: { quorate_disk_free_bytes: always(1e9) }, minutes: 6, fire: ['QuorateDiskFull'] },
   {
     what: 'a disk fills by 3 GB an hour',
