@@ -14,6 +14,7 @@ import { benchLeadership } from './rollout/leadership.js';
 import { benchUpgrades } from './rollout/upgrade.js';
 import { benchServerUpgrade } from './server-upgrade.js';
 import { benchServers, benchSlowLink } from './servers.js';
+import { benchSickServer } from './sick-server.js';
 
 type Bench = (runs: number) => Promise<readonly MainJobFigure[]> | readonly MainJobFigure[];
 
@@ -25,6 +26,10 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'servers-vault': (runs) => benchServerUpgrade(runs, 'vault@1.21.3', 'vault@1.21.4'),
   'requests-openbao': (runs) => benchFailedRequests(2 * runs, 'openbao@2.7.1', 'openbao@2.7.2'),
   'requests-vault': (runs) => benchFailedRequests(2 * runs, 'vault@1.21.3', 'vault@1.21.4'),
+  'sick-openbao': (runs) => benchSickServer(runs, { name: 'openbao', version: '2.7.2' }, 'quorate'),
+  'sick-vault': (runs) => benchSickServer(runs, { name: 'vault', version: '1.21.4' }, 'quorate'),
+  'sick-bare-openbao': (runs) => benchSickServer(runs, { name: 'openbao', version: '2.7.2' }, 'bare'),
+  'sick-bare-vault': (runs) => benchSickServer(runs, { name: 'vault', version: '1.21.4' }, 'bare'),
   'gigabyte-openbao': (runs) => benchGigabyte(runs, 'openbao@2.6.2', 'openbao@2.7.2'),
   'gigabyte-vault': (runs) => benchGigabyte(runs, 'vault@1.19.0', 'vault@1.21.4'),
   'slow-link-openbao': (runs) => benchSlowLink(runs, 'openbao@2.7.2'),

@@ -13,6 +13,7 @@ import { reboots } from './servers/reboots.js';
 import { recovery } from './servers/recovery.js';
 import { NEW, OLD, type Scenario } from './servers/scenario.js';
 import { setUp } from './servers/set-up.js';
+import { sickServer } from './servers/sick-server.js';
 import { snapshots } from './servers/snapshots.js';
 import { upgrade } from './servers/upgrade.js';
 
@@ -44,6 +45,7 @@ describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a j
     pullRequests(scenario);
     upgrade(scenario);
     reboots(scenario);
+    sickServer(scenario);
     lostServer(scenario);
   }
   destroy(scenario);

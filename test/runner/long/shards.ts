@@ -50,6 +50,10 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/zero-errors/crashes', 'openbao'],
     ['long/zero-errors/servers', 'openbao'],
   ],
+  'openbao-sick': [
+    ['long/sick/balancer', 'openbao'],
+    ['long/sick/faults', 'openbao'],
+  ],
   packages: [['e2e/hcl']],
   parts: [
     ['e2e/parts/agent/azure-seal'],
@@ -84,7 +88,8 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
 };
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. The rig has none. */
-const EXCLUSIVE = /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|qemu\/reboot)\b/;
+const EXCLUSIVE =
+  /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(large\/upgrade|qemu\/reboot|sick\/(faults|balancer))\b/;
 /** Its long form runs all of `npm test`. */
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 

@@ -15,6 +15,8 @@ import { until } from '../until.js';
 export interface StockOutcome extends Outcome {
   /** Writes that a client took for a success, and that are not stored. */
   readonly lost: readonly string[];
+  /** The longest time in which one of them had no write acknowledged, milliseconds. */
+  readonly longestGapMs: number;
 }
 
 export class StockClients {
@@ -44,17 +46,25 @@ export class StockClients {
   async during(target: Target, work: () => Promise<unknown>): Promise<StockOutcome> {
     const caFile = join(this.dir, 'ca.pem');
     writeFileSync(caFile, target.ca);
+    let longestGapMs = 0;
     const writers = Object.entries(this.commands).map(([name, [program = '', ...args]], index) => {
       const [address = '', path] = [target.addresses[index % target.addresses.length], `cubbyhole/${randomUUID()}`];
       const env = { VAULT_ADDR: address, VAULT_TOKEN: target.token, VAULT_CACERT: caFile, NODE_EXTRA_CA_CERTS: caFile };
       const child = execa(program, [...args, path], { env, extendEnv: false, buffer: false, reject: false });
       const lines: string[] = [];
-      createInterface(child.stdout).on('line', (line) => lines.push(line));
+      let writtenAt: number | undefined;
+      createInterface(child.stdout).on('line', (line) => {
+        lines.push(line);
+        if (!line.endsWith(' ok')) return;
+        longestGapMs = Math.max(longestGapMs, performance.now() - (writtenAt ?? Infinity));
+        writtenAt = performance.now();
+      });
       return { name, url: `${address}/v1/${path}`, child, lines };
     });
     const awaitWrites = async () => {
-      const counts = writers.map(({ lines }) => lines.length);
-      const silent = () => writers.filter(({ lines }, index) => lines.length < (counts[index] ?? 0) + 2);
+      const successesIn = (lines: readonly string[]) => lines.filter((line) => line.endsWith(' ok')).length;
+      const counts = writers.map(({ lines }) => successesIn(lines));
+      const silent = () => writers.filter(({ lines }, index) => successesIn(lines) < (counts[index] ?? 0) + 2);
       await until('every client writes', async () => silent().length === 0 || { not: silent()[0]?.name }, 60_000);
     };
     try {
@@ -66,7 +76,7 @@ export class StockClients {
       await Promise.all(writers.map(({ child }) => child));
     }
     const outcomes = await Promise.all(writers.map(({ name, url, lines }) => outcomeOf(name, lines, url, target)));
-    return { ...totalOf(outcomes), lost: outcomes.flatMap(({ lost }) => lost) };
+    return { ...totalOf(outcomes), lost: outcomes.flatMap(({ lost }) => lost), longestGapMs };
   }
 }
 

@@ -19,7 +19,7 @@ const NO_COMMANDS = /^(node$|help|seal|observer|operator|agent|admin|host|run)\b
 
 /** Lines with one of these have options of other programs. */
 const OTHER_PROGRAMS =
-  /\b(aws|checkov|dnf|terraform|tofu|npm|npx|pnpm|yarn|gh|git|gpg|node|systemctl|journalctl|systemd-run|setpriv|useradd|usermod|gpasswd|sha256sum|openssl|curl|vault|bao)\b/;
+  /\b(aws|checkov|dnf|terraform|tofu|npm|npx|pnpm|yarn|gh|git|gpg|node|systemctl|journalctl|systemd-run|setpriv|useradd|usermod|gpasswd|sha256sum|du|ps|openssl|curl|vault|bao)\b/;
 
 function texts(): { readonly file: string; readonly text: string }[] {
   const found = LOCATIONS.flatMap((dir) => {

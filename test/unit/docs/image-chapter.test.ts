@@ -25,7 +25,7 @@ describe('the page on the image', () => {
     const rendered = (await installedFiles(ROOT, manifest.engine.file)).map((file) => file.path);
     const agent = [
       'agent/agent.cjs',
-      'agent/disk-guard.cjs',
+      'agent/leader-guard.cjs',
       'agent/metrics.cjs',
       'agent/sftp.cjs',
       'agent/storage.cjs',

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server as Listener } from 'node:net';
 import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { nodeProgram } from '../../../../src/image/index.js';
 import { cacheDirectory } from '../../../../src/lib/index.js';
@@ -11,6 +12,7 @@ import { LabAccess } from '../../labs/lab-access.js';
 import type { Kind } from '../../stock/hypervisor.js';
 import { kindOfServer, type Rig, startRig } from '../../stock/rig.js';
 import type { Image } from '../../stock/systems.js';
+import { until } from '../../until.js';
 import { Link } from './link.js';
 import { footprintOf, makeServers, type Server } from './servers.js';
 
@@ -20,6 +22,8 @@ const WITHOUT_ROOT_AND_ROUTE = [
   'ip link set lo up; exec unshare --user --map-user=65534 --map-group=65534 "$@"',
   'operator',
 ];
+
+const COUNT_NODES = 'ls --ignore=lost+found /var/lib/quorate-services | wc -l';
 
 /** Starts stock servers, a jump host, and a Unix socket that leads to its SSH server. @param images of the first servers */
 export async function startServers(kind: Kind, names: readonly string[], images: readonly Image[] = []) {
@@ -99,16 +103,22 @@ Host *
     const { exitCode, text } = await quorateIn(by, 'deploy', ...approval);
     expect(exitCode, text).toBe(0);
     await this.healthy(servers, engine);
-    for (const { name } of servers) expect(await this.rig.run(name, 'ls /var/lib/quorate-services | wc -l')).toBe('1');
+    for (const { name } of servers) expect(await this.rig.run(name, COUNT_NODES)).toBe('1');
     return text;
   }
 
   async healthy(servers: readonly Server[], engine: string): Promise<void> {
-    const nodes = servers.map(({ address }) => ({ host: address, version: engine.split('@')[1], voter: true }));
+    const version = engine.split('@')[1];
+    const nodes = servers.map(({ address }) => expect.objectContaining({ host: address, version, voter: true }));
     const voters = servers.length;
     const expected = { problems: [], healthy: true, voters, failure_tolerance: (voters - 1) / 2, nodes };
     const timeout = this.kind === 'qemu' ? 600_000 : 120_000;
-    await expect.poll(() => this.lab.status(), { timeout, interval: 1_000 }).toMatchObject(expected);
+    // `expect.poll` works neither in a hook nor in a benchmark.
+    const check = async () => {
+      const status = await this.lab.status();
+      return expect.objectContaining(expected).asymmetricMatch(status) || (await delay(1_000, { not: status }));
+    };
+    await until('the cluster is healthy', check, timeout);
   }
 
   async stop(): Promise<void> {

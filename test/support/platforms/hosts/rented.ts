@@ -14,14 +14,14 @@ export { nodeOn } from './jump-host.js';
 
 const STACK = (environment: string) => `import { readFileSync } from 'node:fs';
 import { App, LocalBackend, TerraformStack } from 'cdktf';
-import { Certificate, Custody, Engine, HaCluster, Platform, Seal } from 'quorate';
-const { hosts, networks, engine, options, peers, pem, ...more } = JSON.parse(readFileSync('hosts.json', 'utf8'));
+import { Certificate, Custody, Engine, Entry, HaCluster, Platform, Seal } from 'quorate';
+const { hosts, networks, engine, options, peers, pem, entry, ...more } = JSON.parse(readFileSync('hosts.json', 'utf8'));
 const app = new App();
 const stack = new TerraformStack(app, '${environment}');
 new LocalBackend(stack, { path: '../../../.quorate/${environment}/terraform.tfstate' });
 new HaCluster(stack, 'vault', {
   engine: Engine.parse(engine, options),
-  platform: Platform.hosts(hosts, networks),
+  platform: Platform.hosts(hosts, { ...networks, ...(entry && { entry: Entry.at(entry) }) }),
   ...(peers && { seal: Seal.peers(peers) }),
   ...(pem && { certificate: Certificate.onServers(pem, pem, { roots: 'ca.pem' }) }),
   custody: Custody.lab(),

@@ -268,6 +268,20 @@ export class Team extends BehindJumpHost {
     this.servers[this.servers.indexOf(old)] = spare;
   }
 
+  /** Gives a server another address, and writes that into the stack. */
+  async move(server: Server): Promise<void> {
+    const moved = { ...server, address: this.rig.freeAddress() };
+    // DHCP would bring the old address back.
+    const script = `systemctl stop systemd-networkd.socket systemd-networkd.service
+ip address flush dev eth0 scope global
+ip address add ${moved.address}/24 dev eth0
+ip route replace default via ${this.rig.gateway}`;
+    await this.run(server, script);
+    await this.adopt(moved);
+    this.edit(`'${server.address}'`, `'${moved.address}'`);
+    this.servers[this.servers.indexOf(server)] = moved;
+  }
+
   override async stop(): Promise<void> {
     await super.stop();
     await this.#colleague?.mac.stop();
