@@ -153,7 +153,11 @@ setpriv --reuid $(id Uid) --regid $(id Gid) --clear-groups prlimit --pid $pid --
 
 export const OPEN_FILES: ServerFault = {
   name: 'the engine runs out of file descriptors',
-  cause: scripted((server) => [limitOpenFiles(server, '3'), limitOpenFiles(server, '$most')]),
+  // An engine that is being restarted needs no repair.
+  cause: scripted((server) => [
+    limitOpenFiles(server, '3'),
+    `${limitOpenFiles(server, '$most')} || [ ! -e /proc/$pid/exe ]`,
+  ]),
   codes: ['QRT-NO-CONNECTIONS'],
   leader: 'cured',
 };
