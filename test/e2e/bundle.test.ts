@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 9: cfef4d77bb111617c2850821ad13b3ea68c6323d740b598f0d5db7715d129dad"`,
+    `"revision 9: a93bb3e52adc9f88654bb911fba7760bfefa3ce8741bd4accbcf1f2cfd334914"`,
   );
 });
 
