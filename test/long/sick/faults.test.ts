@@ -14,6 +14,7 @@ const RELEASE = `${ENGINE.name}@${ENGINE.version}`;
 const SOON = { timeout: 60_000, interval: 1_000 };
 /** Longer than a leader takes to give way. */
 const WATCHED_MS = 12_000;
+const HISTORY = ['QRT-ELECTIONS', 'QRT-RESTARTS'];
 const GAVE_WAY =
   "journalctl --quiet -o cat -u 'quorate-*-agent.service' | grep -c 'cannot serve, and is ended' || true";
 
@@ -34,8 +35,17 @@ describe.runIf(HAS_RIG)(`three servers with ${RELEASE}`, { timeout: 600_000 }, (
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
 
+  /** The elections and restarts of earlier faults are reported for some minutes more. */
+  async function expectWhole(): Promise<void> {
+    const state = async () => {
+      const { problems, voters, failure_tolerance } = await ward.rented.lab.status();
+      return { voters, failure_tolerance, problems: problems.filter(({ code }) => !HISTORY.includes(code)) };
+    };
+    await expect.poll(state, { ...SOON, timeout: 120_000 }).toEqual({ voters: 3, failure_tolerance: 1, problems: [] });
+  }
+
   async function roles() {
-    await ward.rented.healthy(ward.servers, RELEASE);
+    await expectWhole();
     const leader = (await activeAmong(ward.servers)) as Server;
     return { leader, standbys: ward.servers.filter((server) => server !== leader) };
   }
@@ -70,7 +80,7 @@ describe.runIf(HAS_RIG)(`three servers with ${RELEASE}`, { timeout: 600_000 }, (
       }
       await writers.awaitWrites();
       expect(await writers.verify()).toMatchObject({ lost: [] });
-      await ward.rented.healthy(ward.servers, RELEASE);
+      await expectWhole();
     } finally {
       await writers.stop();
     }
