@@ -132,8 +132,9 @@ describe.runIf(HAS_RIG)(`three servers with ${RELEASE}`, { timeout: 600_000 }, (
       const before = await timesGivenWay();
       await during(fault, ward.servers, async () => {
         await Promise.all([reportOf(fault), delay(WATCHED_MS)]);
+        // Afterwards the servers recover one by one, and a leader that is the last rightly gives way.
+        expect(await timesGivenWay()).toBe(before);
       });
-      expect(await timesGivenWay()).toBeLessThanOrEqual(before);
     });
   });
 
