@@ -101,7 +101,7 @@ const OPERATIONS = {
   kits: ['adopt', 'backup'],
   offboard: ['certificates', 'keys'],
   reboot: ['drills', 'measure', 'members'],
-  recover: ['keys'],
+  recover: ['certificates', 'keys'],
   routine: ['certificates', 'drills', 'heal', 'health', 'reboot'],
   secrets: ['rehearse'],
   'set-up': ['backup', 'deploy', 'heal', 'routine', 'store'],

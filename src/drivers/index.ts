@@ -14,6 +14,7 @@ export { firewallCommands, firewallFix, rejectedRedirect } from './hosted/firewa
 export { NodeAccess } from './hosted/firewall/node-access.js';
 export { type Firewall, readFirewall } from './hosted/firewall/read.js';
 export { assertNotServed, type ForeignEngine, foreignEngines } from './hosted/foreign-engines.js';
+export type { HostProblem } from './hosted/host-problem.js';
 export { isPublished, transferImage } from './hosted/image-transfer.js';
 export { allowlistRisk, type Inventory, readInventory, savedTableRisks, unnamedUsersRisk } from './hosted/inventory.js';
 export { HostedMachine } from './hosted/machine.js';
@@ -23,7 +24,6 @@ export {
   architectureOfProcessor,
   assertDiskReady,
   assertHostReady,
-  type HostProblem,
   hostProblems,
 } from './hosted/requirements.js';
 export { ServerSystem } from './hosted/server-system.js';

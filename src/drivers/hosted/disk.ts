@@ -1,6 +1,6 @@
 // Whether the disk of a host can take another node.
 import { SERVICES_HOME, UNWRITABLE_FIX } from '../../schema/index.js';
-import type { HostProblem } from './requirements.js';
+import type { HostProblem } from './host-problem.js';
 import type { HostShell } from './shell.js';
 import { HOSTED } from './unit.js';
 

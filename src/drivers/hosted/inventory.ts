@@ -1,7 +1,7 @@
 // What a server really has of an environment, whatever the store records.
 import { MACHINE_HOME, SERVICES_HOME } from '../../schema/index.js';
+import type { HostProblem } from './host-problem.js';
 import { LIST_NODES, type NodeOnHost, nodesIn } from './node.js';
-import type { HostProblem } from './requirements.js';
 import type { HostShell } from './shell.js';
 import { HOSTED } from './unit.js';
 import { accountCommands, findMisowned, findUsers } from './users.js';

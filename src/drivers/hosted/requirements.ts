@@ -14,14 +14,9 @@ import {
 } from '../../schema/index.js';
 import { diskProblems } from './disk.js';
 import { foreignEngines, servedPort } from './foreign-engines.js';
+import type { HostProblem } from './host-problem.js';
 import type { HostShell } from './shell.js';
 import { FIND_LINK, HOSTED } from './unit.js';
-
-/** Something that keeps a host from running a node. */
-export interface HostProblem {
-  readonly problem: string;
-  readonly fix: string;
-}
 
 /** What a stack needs of a host. */
 export interface HostRequirements {

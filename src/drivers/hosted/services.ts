@@ -11,8 +11,9 @@ import {
   servicesLayout,
   TUNNEL_PROGRAM,
 } from '../../schema/index.js';
+import type { HostProblem } from './host-problem.js';
 import { HostedNode, LOCK } from './node.js';
-import { assertNoProblems, filterCheck, filterProblems, type HostProblem } from './requirements.js';
+import { assertNoProblems, filterCheck, filterProblems } from './requirements.js';
 import type { HostShell } from './shell.js';
 import type { HostedName } from './unit.js';
 import { chooseUsers, findUsers, makeHome, nameUsers, restoreOwners } from './users.js';

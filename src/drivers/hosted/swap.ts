@@ -1,4 +1,4 @@
-import type { HostProblem } from './requirements.js';
+import type { HostProblem } from './host-problem.js';
 import type { HostShell } from './shell.js';
 
 /**

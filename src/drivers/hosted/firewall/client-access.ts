@@ -10,7 +10,7 @@ import {
   PRIVATE_NETWORKS,
   visible,
 } from '../../../schema/index.js';
-import type { HostProblem } from '../requirements.js';
+import type { HostProblem } from '../host-problem.js';
 import type { Firewall } from './read.js';
 import { type Outcome, outcomeOf, sourcesIn } from './ruleset.js';
 
