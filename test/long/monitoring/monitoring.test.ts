@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { HISTORY, PRESENT } from '../../../src/monitoring/panels.js';
+import { Authority } from '../../support/engine/authority.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, leaderAndFollower } from '../../support/labs/lab-access.js';
 import { loseMachine } from '../../support/labs/machines.js';
@@ -52,7 +53,11 @@ describe.runIf(PROMETHEUS !== undefined)('a Prometheus with what `quorate monito
     const address = await access.balancer();
     const [admin, client] = await Promise.all([access.admin(address), access.plain(address)]);
     await admin.write('sys/auth/pods', { type: 'kubernetes' });
-    await admin.write('auth/pods/config', { kubernetes_host: 'http://127.0.0.1:1', disable_local_ca_jwt: true });
+    await admin.write('auth/pods/config', {
+      kubernetes_host: 'https://127.0.0.1:1',
+      kubernetes_ca_cert: (await Authority.create('Kubernetes')).pem,
+      disable_local_ca_jwt: true,
+    });
     await admin.write('auth/pods/role/app', {
       bound_service_account_names: '*',
       bound_service_account_namespaces: '*',
