@@ -56,8 +56,11 @@ export async function fullAuditVolume(scene: Scene): Promise<void> {
     await scene.clientsCount();
     await scene.metricsShow('audit', leader);
     expect(await scene.probe('/ready', leader)).toBe('not ready: the audit log cannot be written\n');
-    const { problems } = await scene.observe('only the log is wrong', (report) => report.problems.length === 2);
-    expect(problems[1]).toMatchObject({ code: 'QRT-TOLERANCE', explained_by: 'QRT-AUDIT-LOG' });
+    const { problems } = await scene.observe(
+      'only the log is wrong',
+      (report) => report.problems.map(({ code }) => code).join() === 'QRT-AUDIT-LOG,QRT-TOLERANCE',
+    );
+    expect(problems[1]?.fix, 'a symptom has the fix of its cause').toBe(problems[0]?.fix);
     expect(problems[0]?.message).toContain(`the file system of ${log} is full`);
   } finally {
     rmSync(log, { force: true });
