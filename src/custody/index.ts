@@ -17,7 +17,7 @@ export {
   personalKeyFiles,
   readPersonalKey,
 } from './pgp/personal-keys.js';
-export { parseRecipients, type Recipient } from './pgp/recipient.js';
+export { expiryOfKey, parseRecipients, type Recipient } from './pgp/recipient.js';
 export { type CertificateRole, certificateRoles } from './roles/certificate-roles.js';
 export { AUTH_LISTS, NAMESPACE_DEPTH, PKI_URL_PATHS, policyDocuments } from './roles/documents.js';
 export { RENEWAL_TTL, type Renewal, renewalOf, renewedBy } from './roles/renewal.js';

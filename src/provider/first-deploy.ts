@@ -37,7 +37,8 @@ export async function checkFirstDeploy(ctx: Context): Promise<void> {
   if (!isKnownAs<FirstDeploy & { readonly environment: string }>(stack)) return;
   try {
     const credentials = { credentialsId: credentialsOf(config), storageCredentialsId: storageCredentialsOf(config) };
-    await assertMayBegin(provider.environment(stack.environment), { ...stack, ...credentials });
+    const isStandby = config.standby_of !== null;
+    await assertMayBegin(provider.environment(stack.environment), { ...stack, ...credentials, isStandby });
   } catch (error) {
     if (!isDenied(error)) throw error;
     warn(

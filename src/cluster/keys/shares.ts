@@ -16,18 +16,21 @@ import { deployCommand, engineRelease, QuorateError, type SnapshotManifest } fro
 import type { ClusterAccess } from '../access.js';
 import type { ClusterSpec } from '../spec/cluster-spec.js';
 
+/** What the holders at this workstation give in one turn of a ceremony; null where the lab's own key decrypts them. */
+export type TurnShares = string | readonly string[] | null;
+
 /**
- * The shares that this command can use: the one that a person gave or, in a lab, as many as are needed, decrypted with
+ * The shares that this command can use: those that people gave or, in a lab, as many as are needed, decrypted with
  * the lab's own key.
  *
  * @param which the shares in use, new ones that are not verified yet, or the generation that a snapshot names
  */
 export async function availableShares(
   { sealed, working }: Pick<ClusterAccess, 'sealed' | 'working'>,
-  given: string | null,
+  given: TurnShares,
   which: 'in force' | 'pending' | { readonly generation: string } = 'in force',
 ): Promise<readonly string[]> {
-  if (given !== null) return [given];
+  if (given !== null) return [given].flat();
   const entry = await sealed.read();
   const key = await readKeyPair(working, 'lab');
   if (key === undefined || entry?.state !== 'confirmed') throw withPeople();
@@ -55,12 +58,13 @@ function withPeople(): QuorateError {
 /**
  * The share holders that the stack names. Each key is tried by encrypting to it.
  *
+ * @param established the holders who have had a share before. Only their keys may have expired. @default all
  * @throws QuorateError `QRT-PGP-KEY` naming the recipient whose key cannot be used.
  */
-export async function namedRecipients({
-  engine,
-  custody,
-}: Pick<ClusterSpec, 'engine' | 'custody'>): Promise<Recipient[]> {
+export async function namedRecipients(
+  { engine, custody }: Pick<ClusterSpec, 'engine' | 'custody'>,
+  established?: readonly Pick<Recipient, 'fingerprint'>[],
+): Promise<Recipient[]> {
   const names = custody.recipients.map((key) => nameOfKey(key)?.name);
   const named = custody.recipients.map((key, index) => {
     const [name, location] = [names[index], `recipient ${index + 1}`];
@@ -68,7 +72,8 @@ export async function namedRecipients({
     const isShared = names.indexOf(name) !== names.lastIndexOf(name);
     return { name: name === undefined ? location : isShared ? `${name} (${location})` : name, key };
   });
-  return await parseRecipients(engineCapabilities(engine), named);
+  const isEstablished = (fingerprint: string) => established?.some((one) => one.fingerprint === fingerprint) ?? true;
+  return await parseRecipients(engineCapabilities(engine), named, new Date(), isEstablished);
 }
 
 /** Describes the share holders for a plan: name and fingerprint of each, and how many of them are needed. */
@@ -79,13 +84,14 @@ export function describeHolders({ recipients, threshold }: ClusterSpec['custody'
   return `${names.join(', ')}, of whom ${threshold} are needed`;
 }
 
-/** One recipient per share: the people that the stack names or, in a lab, its own key for every share. */
+/** One recipient per share: the {@link namedRecipients} or, in a lab, its own key for every share. */
 export async function shareHolders(
   spec: Pick<ClusterSpec, 'engine' | 'custody'>,
   working: WorkingStore,
+  established?: readonly Pick<Recipient, 'fingerprint'>[],
 ): Promise<Recipient[]> {
   const { type, shares } = spec.custody;
-  if (type !== 'lab') return await namedRecipients(spec);
+  if (type !== 'lab') return await namedRecipients(spec, established);
   const { fingerprint, public: key } = await ensureKeyPair(working, 'lab');
   return Array.from({ length: shares }, () => ({ name: 'lab', fingerprint, key }));
 }

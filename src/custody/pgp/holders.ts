@@ -1,6 +1,6 @@
 import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import { keyBlocks } from './key-blocks.js';
-import { type ExportedKey, keysIn } from './packets.js';
+import { type ExportedKey, keysIn, UnsupportedKey } from './packets.js';
 
 /** A share holder, as described by the file with the holder's key. */
 export interface Holder {
@@ -69,6 +69,8 @@ function readKeys(file: string, content: Uint8Array): ExportedKey[] {
     return keyBlocks(content).flatMap(keysIn);
   } catch (error) {
     if (hasCode(error, 'QRT-ENCODING')) throw refused(file, `holds no PGP key: ${error.message}`, `${EXPORT} ${STRAY}`);
+    if (error instanceof UnsupportedKey)
+      throw refused(file, `holds a key of ${error.message}, which the engines cannot read`, OTHER_TYPE);
     throw refused(file, `holds a key that is damaged: ${reasonOf(error)}`, EXPORT);
   }
 }
@@ -87,6 +89,7 @@ function armored(bytes: Uint8Array): string {
 
 const STRAY = 'If it does not belong to a share holder, remove it.';
 const EXPORT = 'Expected the output of `gpg --export --armor NAME`, with or without --armor.';
+const OTHER_TYPE = 'GnuPG uses that version for Ed448 and Curve448. Ask its owner for an RSA or Curve25519 key.';
 const ONCE = 'One person holds one share: remove one of the files.';
 const PRIVATE =
   'Remove it, and treat it as leaked if others could read it. Its owner exports the public half: gpg --export --armor NAME.';

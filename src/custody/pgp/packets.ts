@@ -2,6 +2,9 @@ import { createHash } from 'node:crypto';
 
 const TAG = { secretKey: 5, publicKey: 6, userId: 13 } as const;
 
+/** An intact key of a version that no engine reads. */
+export class UnsupportedKey extends Error {}
+
 /** One exported key, with what its packets tell without cryptography. */
 export interface ExportedKey {
   /** Binary OpenPGP. */
@@ -68,5 +71,5 @@ function fingerprintOf(body: Uint8Array): string {
   if (body[0] === 4)
     return createHash('sha1').update(Buffer.of(0x99)).update(length.subarray(2)).update(body).digest('hex');
   if (body[0] === 6) return createHash('sha256').update(Buffer.of(0x9b)).update(length).update(body).digest('hex');
-  throw new Error(`it is of version ${body[0]}`);
+  throw new UnsupportedKey(`version ${body[0]}`);
 }

@@ -1,5 +1,6 @@
 import type { Key } from 'openpgp';
 import { QuorateError } from '../../schema/index.js';
+import { encryptionKeyOf, expiryOf, withoutExpiry } from './expiry.js';
 import { keyBlocks } from './key-blocks.js';
 import { loadOpenPgp } from './load.js';
 
@@ -30,7 +31,7 @@ export interface Recipient {
   readonly name: string;
   /** Hexadecimal. */
   readonly fingerprint: string;
-  /** Base64 of the binary public key, the format that the engine takes. */
+  /** Base64 of a binary public key that encrypts to the holder, the format that the engine takes. */
   readonly key: string;
 }
 
@@ -47,16 +48,18 @@ const CURVES: readonly string[] = ['curve25519Legacy', 'nistP256', 'nistP384', '
  * Reads the share holders' keys and encrypts to each of them once. An engine that gets a key to which it cannot encrypt
  * may initialize the cluster anyway, and then nobody has its keys.
  *
+ * @param mayHaveExpired whether the key with this fingerprint is used after its expiry. @default no
  * @throws QuorateError `QRT-PGP-KEY` naming the share holder.
  */
 export async function parseRecipients(
   engine: RecipientEngine,
   inputs: readonly RecipientInput[],
   now = new Date(),
+  mayHaveExpired: (fingerprint: string) => boolean = () => false,
 ): Promise<Recipient[]> {
   const recipients: Recipient[] = [];
   for (const { name, key } of inputs) {
-    const recipient = await parseRecipient({ name, key }, engine, now);
+    const recipient = await parseRecipient({ name, key }, engine, now, mayHaveExpired);
     const twin = recipients.find(({ fingerprint }) => fingerprint === recipient.fingerprint);
     if (twin) throw keyError(name, { fault: 'duplicate', of: twin.name });
     recipients.push(recipient);
@@ -64,25 +67,34 @@ export async function parseRecipients(
   return recipients;
 }
 
+/** When a share holder's key expires; null if it does not, or cannot be read. */
+export async function expiryOfKey(input: RecipientInput['key']): Promise<Date | null> {
+  const key = await readSinglePublicKey(input);
+  return 'fault' in key ? null : await expiryOf(key, new Date());
+}
+
 async function parseRecipient(
   { name, key: input }: RecipientInput,
   engine: RecipientEngine,
   now: Date,
+  mayHaveExpired: (fingerprint: string) => boolean,
 ): Promise<Recipient> {
   const key = await readSinglePublicKey(input);
   if ('fault' in key) throw keyError(name, key);
-  const fault =
-    (await faultOf(key, engine, now)) ?? ((await canEncrypt(key, now)) ? undefined : { fault: 'trial' as const });
+  const fault = await faultOf(key, engine, now);
   if (fault) throw keyError(name, fault);
-  return { name, fingerprint: key.getFingerprint(), key: Buffer.from(key.write()).toString('base64') };
+  const [fingerprint, expiry] = [key.getFingerprint(), await expiryOf(key, now)];
+  const isExpired = expiry !== null && expiry <= now;
+  if (isExpired && !mayHaveExpired(fingerprint)) throw keyError(name, { fault: 'expired', when: expiry });
+  const usable = isExpired ? await withoutExpiry(key, now) : key;
+  if (!(await canEncrypt(usable, now))) throw keyError(name, { fault: 'trial' });
+  return { name, fingerprint, key: Buffer.from(usable.write()).toString('base64') };
 }
 
 async function faultOf(key: Key, { modernPgpKeys }: RecipientEngine, now: Date): Promise<KeyFault | undefined> {
   if (await key.isRevoked(undefined, undefined, now).catch(() => false)) return { fault: 'revoked' };
-  const expires = await key.getExpirationTime().catch(() => null);
-  if (expires instanceof Date && expires <= now) return { fault: 'expired', when: expires };
   if (key.getCreationTime() > now) return { fault: 'future', when: key.getCreationTime() };
-  const encryption = await key.getEncryptionKey(undefined, now).catch(() => undefined);
+  const encryption = await encryptionKeyOf(key, now);
   if (encryption === undefined) return { fault: 'no-encryption-key' };
   const { algorithm, curve } = encryption.getAlgorithmInfo();
   const modern = key.keyPacket.version > 4 || MODERN_ALGORITHMS.includes(algorithm);

@@ -4,6 +4,8 @@ import type { Environment } from '../../environment/index.js';
 
 /** The parts of a stack that decide whether its first deploy may begin. */
 export type FirstDeploy = Pick<ClusterSpec, 'name' | 'engine' | 'custody'> & {
+  /** Whether its machines wait for the data of an existing cluster, whose holders have shares. @default false */
+  readonly isStandby?: boolean;
   /** Name of the credentials that the seal needs. @default none, or not known yet */
   readonly credentialsId?: string | undefined;
   /** Name of the credentials for the storage of snapshots. @default none, or not known yet */
@@ -23,7 +25,7 @@ export async function assertMayBegin(environment: Environment, stack: FirstDeplo
   const machines = await (await environment.platformClient()).machines();
   // Machines that a failed deploy left are asked later for what they know of the keys.
   if (!machines.some(({ role }) => role === 'member')) await assertNoKeys(environment, stack.name);
-  if (stack.custody.type === 'pgp') await namedRecipients(stack);
+  if (stack.custody.type === 'pgp') await namedRecipients(stack, stack.isStandby ? undefined : []);
   if (stack.credentialsId !== undefined) await sealCredentials(environment.working, stack.credentialsId);
   await assertStorageCredentials(environment.working, stack.storageCredentialsId);
 }

@@ -19,7 +19,7 @@ import {
   runtimeConfigurationOf,
   stackRefusal,
 } from '../../cluster/index.js';
-import { assertStorageCredentials, masterKey, sealCredentials } from '../../custody/index.js';
+import { assertStorageCredentials, masterKey, nameOfKey, sealCredentials } from '../../custody/index.js';
 import { type Environment, withCluster } from '../../environment/index.js';
 import { credentialsIdOf, hasPeerSeal } from '../../schema/index.js';
 import { checkNamesFiles } from '../certificates/names-certificate.js';
@@ -96,5 +96,7 @@ export async function assertInputsUsable(
  */
 export async function assertHolderKeysUsable(prior: ClusterSpec, spec: ClusterSpec): Promise<void> {
   if (!hasPeerSeal(spec) || spec.custody.type !== 'pgp') return;
-  if (!hasPeerSeal(prior) || !isDeepStrictEqual(prior.custody, spec.custody)) await namedRecipients(spec);
+  if (hasPeerSeal(prior) && isDeepStrictEqual(prior.custody, spec.custody)) return;
+  const established = prior.custody.recipients.flatMap((key) => nameOfKey(key) ?? []);
+  await namedRecipients(spec, established);
 }

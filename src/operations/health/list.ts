@@ -7,6 +7,7 @@ import * as clocks from './checks/clocks.js';
 import * as dates from './checks/dates.js';
 import * as endpoint from './checks/endpoint.js';
 import * as engineRelease from './checks/engine-release.js';
+import * as holders from './checks/holders.js';
 import * as leader from './checks/leader.js';
 import * as logins from './checks/logins.js';
 import * as mounts from './checks/mounts.js';
@@ -82,6 +83,7 @@ const TOPICS: readonly { readonly CHECKS: readonly AnyCheck[] }[] = [
   systems,
   dates,
   engineRelease,
+  holders,
   recovery,
 ];
 

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { createMessage, encrypt, generateKey, readKey, revokeKey } from 'openpgp';
+import { createMessage, decrypt, encrypt, generateKey, readKey, readMessage, revokeKey } from 'openpgp';
 import { describe, expect, test } from 'vitest';
 import { parseRecipients } from '../../../../src/custody/index.js';
 
@@ -76,7 +76,7 @@ const refused: [name: string, reason: RegExp, key: () => Promise<string | Uint8A
   ['a key that only signs', /no valid subkey for encryption/, () => armored({ subkeys: [{ sign: true }] })],
   [
     'an expired subkey',
-    /no valid subkey for encryption/,
+    /has expired on 2020-01-02/,
     () => armored({ date: past, subkeys: [{ keyExpirationTime: 86_400 }] }),
   ],
   ['a curve that the engine is not known to take', /encrypts with ecdh/, () => fixture('gnupg-brainpool.asc')],
@@ -118,5 +118,30 @@ describe('before an initialization', () => {
       code: 'QRT-PGP-KEY',
       message: expect.stringMatching(/two is the same key as that of one/),
     });
+  });
+});
+
+describe('a holder whose key has expired since', () => {
+  const established = (key: string) => parseRecipients(MODERN, [{ name: 'one', key }], new Date(), () => true);
+
+  test.each<[string, Options]>([
+    ['curve25519 of the old form', { type: 'ecc', curve: 'curve25519Legacy', keyExpirationTime: 86_400 }],
+    ['version 6', { config: { v6Keys: true }, keyExpirationTime: 86_400 }],
+    ['RSA', { type: 'rsa', rsaBits: 2048, keyExpirationTime: 86_400 }],
+    ['only the subkey', { subkeys: [{ keyExpirationTime: 86_400 }] }],
+  ])('still gets messages, under the same fingerprint: %s', async (_, options) => {
+    const { publicKey, privateKey } = await make({ ...options, date: past });
+    const message = () => createMessage({ text: 'share' });
+    await expect(encrypt({ message: await message(), encryptionKeys: publicKey })).rejects.toThrow(/expired/);
+    const [recipient] = await established(publicKey.armor());
+    expect(recipient?.fingerprint).toBe(publicKey.getFingerprint());
+    const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(Buffer.from(recipient?.key ?? '', 'base64')) });
+    const sent = await readMessage({ armoredMessage: await encrypt({ message: await message(), encryptionKeys }) });
+    expect(sent.getEncryptionKeyIDs()).toHaveLength(1);
+    expect((await decrypt({ message: sent, decryptionKeys: privateKey })).data).toBe('share');
+  });
+
+  test('is refused once the key is revoked', async () => {
+    await expect(established(await revoked())).rejects.toThrow('is revoked');
   });
 });
