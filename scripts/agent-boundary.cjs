@@ -18,7 +18,7 @@ const AGENT_SOURCES = {
     'lib/os/',
   ],
   storage: [
-    'snapshots/(directory|free-space|order|receive|retention).ts',
+    'snapshots/(directory|free-space|order|receive|recovery-record|retention).ts',
     'snapshots/copies/',
     'snapshots/verify/(archive|protobuf|sealed-keys|stored|versioned-secrets).ts',
     'object-storage/(audit-files|bucket|open|s3/bucket|s3/client|s3/lifecycle|s3/protection).ts',

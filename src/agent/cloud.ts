@@ -32,7 +32,7 @@ export function cloudOf(identity: IdentityDocument): CloudIdentities | undefined
   return cloud;
 }
 
-/** Serves the engine its tokens on loopback, where the packet filter lets no other user connect. */
+/** Serves the engine its tokens on loopback, where the packet filter lets no user but these two connect. */
 export async function giveEngineItsTokens(
   cloud: CloudIdentities,
   warn: (reason: string) => void,

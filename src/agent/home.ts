@@ -20,6 +20,8 @@ export interface AgentHome {
   /** Credentials for the key service of the seal. The engine reads Google's from here. */
   readonly sealCredentials: string;
   readonly sealServer: string;
+  /** Directory of the engine that decrypts with the seal, while it runs. */
+  readonly decryption: string;
   /** Credentials for the storage of snapshots. */
   readonly storageCredentials: string;
   /** How far the audit log was shipped. */
@@ -69,6 +71,7 @@ export function agentHome(root: string): AgentHome {
     peerSeal: join(root, 'config', 'peer-seal.json'),
     sealCredentials: join(root, 'config', 'seal-credentials'),
     sealServer: join(root, 'config', 'seal-server.json'),
+    decryption: join(root, 'config', 'decryption'),
     storageCredentials: join(root, 'config', 'storage-credentials'),
     auditPosition: join(root, 'config', 'audit-position.json'),
     auditArchived: join(root, 'config', 'audit-archived.json'),

@@ -16,7 +16,7 @@ import {
   slownessOf,
 } from '../protocol/index.js';
 import type { AuditShipper } from './audit/ship.js';
-import { renderEngineConfiguration } from './configuration/render.js';
+import { type DeliveredSecrets, renderEngineConfiguration } from './configuration/render.js';
 import type { OwnEngine } from './engine/own-engine.js';
 import type { EngineSupervisor } from './engine/supervisor.js';
 import type { Sickness } from './guard/guarded-node.js';
@@ -176,13 +176,15 @@ function lacksKeys({ memory, peerKeys }: Node): boolean {
 export function writeConfiguration(node: Node, open: string | null = null): void {
   const { configuration, listener, recovery } = inForce(node.memory.get());
   if (!configuration || lacksKeys(node)) return;
-  const { sealCredentials } = node.home;
-  const secrets = {
-    sealToken: sealToken(node.home).read()?.token,
-    sealKeys: sealKeys(node.home).read()?.keys ?? [],
-    peerStanza: node.peerKeys.stanza,
-    sealCredentials: existsSync(sealCredentials) ? readFileSync(sealCredentials, 'utf8') : undefined,
-  };
-  const input = { ...node, configuration, listener, open, apart: recovery === 'apart', ...secrets };
+  const input = { ...node, configuration, listener, open, apart: recovery === 'apart', ...deliveredSecrets(node) };
   writeDurably(node.home.configuration, renderEngineConfiguration(node.template, input), node.home.engineReads);
+}
+
+export function deliveredSecrets({ home, peerKeys }: Node): DeliveredSecrets {
+  return {
+    sealToken: sealToken(home).read()?.token,
+    sealKeys: sealKeys(home).read()?.keys ?? [],
+    peerStanza: peerKeys.stanza,
+    sealCredentials: existsSync(home.sealCredentials) ? readFileSync(home.sealCredentials, 'utf8') : undefined,
+  };
 }

@@ -36,6 +36,7 @@ import {
   type RecoveryMode,
   type ReplicateRequest,
   type RestoreRequest,
+  recordReply,
   type SnapshotList,
   type SnapshotManifest,
   type SnapshotOffer,
@@ -331,6 +332,12 @@ export class AgentClient extends AgentCalls {
     return snapshotManifest.parse(
       await this.call({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal }),
     );
+  }
+
+  /** The leader's recovery record for the sealed keys with this digest, if it has or can create one. */
+  async recoveryRecord(sealed_keys: string, signal: AbortSignal) {
+    const request = { method: 'POST', path: '/v1/snapshots/record', timeoutMs: VERIFY_TIMEOUT_MS, signal } as const;
+    return recordReply.parse(await this.call({ ...request, body: { sealed_keys } })).record;
   }
 
   /**

@@ -19,6 +19,7 @@ import { giveShare } from './adopt/secrets.js';
 import { type DayTwoCommand, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { rootRevocationRecipe } from './keys/recipes.js';
 import { foreignAddress } from './server-address.js';
+import { inputForSnapshot, takesShares } from './unseal/own-shares.js';
 import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
 import { readSnapshotShares } from './unseal/snapshot-shares.js';
 import { writeShares } from './unseal/write-shares.js';
@@ -88,6 +89,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
         '\nA snapshot of the peer seal needs seal shares and recovery shares; a pipe may have them in any order.' +
         '\nWith --snapshot the original is neither contacted nor changed: stop it before clients use the new one.',
     );
+  const source = takesShares(io, command, input);
   return dayTwoOptions(command).action(async (name: string | undefined, options: Options) => {
     const { snapshot, exportShares, from, join, takeOver, leave, inPlace, share } = options;
     if (from !== undefined && options.plan) return await inspect(io, from, options);
@@ -100,6 +102,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
       (options.allowStop.length > 0 && !inPlace)
     )
       throw onlyForServers();
+    if (snapshot === undefined && source.named().kit) command.error('error: --kit needs --snapshot');
     if (inPlace) return await adoptInPlace(io, input, name, options);
     if (share !== undefined)
       return await giveShare(io, input, firstAnswering(await readStack(io, name), options.lost), share);
@@ -111,7 +114,7 @@ export function adoptCommand(io: CommandIO = processIO, input: ShareInput = ownI
       kind: 'adopt',
       prepare: (_, { seal }) => {
         hasPeerSeal = seal.type === 'peers';
-        return adoptJob(file, (wanted) => readSnapshotShares(input, wanted));
+        return adoptJob(file, async (wanted) => readSnapshotShares(await inputForSnapshot(source, file), wanted));
       },
       render: (result) => renderRestored(name, result, hasPeerSeal),
     });

@@ -5,7 +5,8 @@ import { seconds } from '../schema/index.js';
 import { confirm } from './confirm.js';
 import { type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { back, toNonVoters } from './failover-non-voters.js';
-import { ownInput, personalShare, type ShareInput } from './unseal/read-share.js';
+import { personalShares, type ShareSource, takesShares } from './unseal/own-shares.js';
+import { ownInput, type ShareInput } from './unseal/read-share.js';
 
 interface Options extends DayTwoOptions {
   readonly to?: string;
@@ -45,17 +46,18 @@ export function failoverCommand(io: CommandIO = processIO, input: ShareInput = o
       [],
     )
     .option('--yes', 'do not ask', false);
+  const source = takesShares(io, command, input);
   return dayTwoOptions(command).action((name: string, options: Options) => {
     if (options.toFollowers) return toNonVoters(io, name, options);
     if (options.back) return back(io, name, options);
-    if (options.to !== undefined) return toStandby(io, input, name, options.to, options);
+    if (options.to !== undefined) return toStandby(io, source, name, options.to, options);
     return command.error("error: one of the options '--to <environment>', '--to-followers' and '--back' is required");
   });
 }
 
 function toStandby(
   io: CommandIO,
-  input: ShareInput,
+  source: ShareSource,
   name: string,
   to: string,
   { stop, lost, yes, ...options }: Options,
@@ -65,7 +67,7 @@ function toStandby(
     prepare: async (environment) => {
       const origin = await deployed(io.cwd, name);
       if (!options.plan && !yes) await confirm(io, name, `the failover of ${name} to ${to}`);
-      const share = options.plan ? null : await personalShare(origin.environment, origin.spec, input);
+      const share = options.plan ? null : await personalShares(source, origin);
       return failoverJob(origin.environment, origin.spec, environment, share, { stop, lost });
     },
     render,

@@ -9,6 +9,8 @@ import { requestToken, unreachable } from './login/certificate.js';
 import { type LoginOptions, type LoginParameters, personalLogin, setPasswords } from './login/personal.js';
 import { withSession } from './login/session.js';
 import { recordToken } from './login/token-origin.js';
+import { type ShareSource, takesShares } from './unseal/own-shares.js';
+import { ownInput } from './unseal/read-share.js';
 
 interface Options extends LoginOptions {
   readonly role: string;
@@ -49,8 +51,9 @@ export function loginCommand(io: CommandIO = processIO): Command {
     )
     .action((name: string, words: string[], options: Options) => {
       const parameters = Object.fromEntries(words.map((word) => parameterOf(command, word)));
-      return logIn(io, name, options, parameters);
+      return logIn(io, name, options, parameters, shares);
     });
+  const shares = takesShares(io, command, ownInput);
   // `vault login` writes its options with one dash.
   const parse = command.parseOptions.bind(command);
   command.parseOptions = (words) => parse(words.map((word) => word.replace(/^-(?=method|path|no-|token-)/, '--')));
@@ -60,7 +63,13 @@ export function loginCommand(io: CommandIO = processIO): Command {
   });
 }
 
-async function logIn(io: CommandIO, name: string, options: Options, parameters: LoginParameters): Promise<void> {
+async function logIn(
+  io: CommandIO,
+  name: string,
+  options: Options,
+  parameters: LoginParameters,
+  shares: ShareSource,
+): Promise<void> {
   const { environment, spec } = await deployed(io.cwd, name);
   const { role, method, path, bootstrap: first, setPassword } = options;
   const { username, password } = parameters;
@@ -73,7 +82,7 @@ async function logIn(io: CommandIO, name: string, options: Options, parameters: 
     return;
   }
   await withSession(io, { name, environment, spec }, async (session) => {
-    if (first) await (await import('./login/bootstrap.js')).bootstrap(session, first, password);
+    if (first) await (await import('./login/bootstrap.js')).bootstrap(session, first, shares, password);
     else if (setPassword) await setPasswords(session, setPassword, password);
     else await personalLogin(session, options, parameters);
   }).catch((error: unknown) => {

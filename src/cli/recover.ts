@@ -16,7 +16,8 @@ import { configurationOf } from '../terraform/synthesis.js';
 import { confirm } from './confirm.js';
 import { asDayTwo, type DayTwoOptions, dayTwoOptions, deployed, runDayTwo } from './day-two.js';
 import { environmentCommand, withExitCodes } from './exit.js';
-import { ownInput, personalShare, renderTurn, type ShareInput } from './unseal/read-share.js';
+import { personalShares, takesShares } from './unseal/own-shares.js';
+import { ownInput, renderTurn, type ShareInput } from './unseal/read-share.js';
 
 type ConfirmedOptions = DayTwoOptions & { readonly yes: boolean };
 
@@ -70,12 +71,13 @@ function finishCommand(io: CommandIO): Command {
 function tokenCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('token')
     .description(
-      'read one key share from standard input (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
+      'enter your key share (a lab has its own) to generate the recovery token; the other commands use it, and it is not shown',
     )
     .summary('enter a share for the recovery token');
+  const source = takesShares(io, command, input);
   return asDayTwo(io, command, (name: string) => ({
     kind: 'recover-token',
-    prepare: async (environment, spec) => recoveryTokenJob(await personalShare(environment, spec, input)),
+    prepare: async (environment, spec) => recoveryTokenJob(await personalShares(source, { environment, spec })),
     render: ({ given, required, made }) =>
       made
         ? `the recovery token is ready; browse the storage with: quorate recover list ${name}`

@@ -30,7 +30,8 @@ import {
   renderVerdicts,
   type SnapshotVerdict,
 } from './render/snapshots.js';
-import { ownInput, readShares, type ShareInput } from './unseal/read-share.js';
+import { enoughShares, keptShares, takesShares } from './unseal/own-shares.js';
+import { ownInput, type ShareInput } from './unseal/read-share.js';
 
 /** `quorate snapshot take|escrow|list|inspect|verify|pull|copies|fetch|prune ENV`. */
 export function snapshotCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
@@ -67,9 +68,13 @@ function escrowCommand(io: CommandIO, input: ShareInput): Command {
       'after',
       '\nWhere people hold the shares, they are asked for one by one and not shown, or read from a pipe, one per line.',
     );
+  const source = takesShares(io, command, input);
   return asDayTwo(io, command, (name: string) => ({
     kind: 'snapshot-escrow',
-    prepare: (environment) => escrowJob(environment, (threshold) => readShares(input, threshold)),
+    prepare: (environment, spec) =>
+      escrowJob(environment, (threshold) =>
+        enoughShares(source, { environment, spec }, keptShares({ environment, spec }), threshold),
+      ),
     render: (manifest) =>
       `${renderSnapshot(manifest)}\nkeep it apart from the key service: quorate snapshot pull ${name} ${manifest.id} --to DIR`,
   }));

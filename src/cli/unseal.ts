@@ -4,8 +4,8 @@ import { type CommandIO, processIO } from '../lib/index.js';
 import { deployCommand, hasPeerSeal, type Paint, paintFor, plain, QuorateError } from '../schema/index.js';
 import { deployed } from './day-two.js';
 import { EXIT, environmentCommand, runCommand, withExitCodes } from './exit.js';
-import { hintAtOwnShare } from './keys/recipes.js';
 import { giveEach, giveShare, isBetweenSeals, type ShareOutcome, sealedNodes } from './unseal/give-share.js';
+import { keptShares, ownShares, takesShares } from './unseal/own-shares.js';
 import { type UnsealOptions, unsealPeers } from './unseal/peer-key.js';
 import { eachShare, ownInput, type ShareInput } from './unseal/read-share.js';
 
@@ -13,10 +13,8 @@ const MORE_NEEDED = 2;
 
 /** `quorate unseal ENV`: gives key shares from standard input to every sealed node, or a peer seal its key. */
 export function unsealCommand(io: CommandIO = processIO, input: ShareInput = ownInput): Command {
-  const command = environmentCommand('unseal')
-    .description(
-      'read key shares from standard input and unseal every sealed node with them; with a peer seal, give the nodes its key',
-    )
+  const command: Command = environmentCommand('unseal')
+    .description('unseal every sealed node with your key shares; with a peer seal, give the nodes its key')
     .option('--node <id>', 'only to this node')
     .option(
       '--shares',
@@ -25,14 +23,14 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
     )
     .addHelpText(
       'after',
-      '\nA terminal asks for one share, and does not show it. A pipe may have several, one per line: gpg --decrypt share.asc | quorate unseal prod',
+      '\nUnless a private key on this workstation decrypts a share, a terminal asks for one, and does not show it. A pipe may have several, one per line: gpg --decrypt share.asc | quorate unseal prod',
     )
     .action((name: string, options: UnsealOptions) =>
       runCommand(io, EXIT.failed, async () => {
         const { environment, spec } = await deployed(io.cwd, name);
         if (options.shares && !hasPeerSeal(spec)) throw noPeerSeal(name, spec.seal.type);
         if (hasPeerSeal(spec)) {
-          const code = await unsealPeers(io, input, { environment, spec }, options);
+          const code = await unsealPeers(io, source, { environment, spec }, options);
           // On the way from or to Shamir, nodes also wait for the shares of that seal.
           if (code !== EXIT.done || options.shares || !(await isBetweenSeals(environment, spec))) return code;
         }
@@ -41,11 +39,11 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
           io.note(`${name}: no node is sealed`);
           return EXIT.done;
         }
-        if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'in force');
+        const own = await ownShares(source, { environment, spec }, keptShares({ environment, spec }));
         // Until a rekey, the threshold in force may differ from the stack's.
         const inForce = (await new SealedStore(environment.store, spec.name).read()) ?? spec.custody;
         const paint = paintFor(io.interactive, io.env);
-        const outcomes = await giveEach(sealed, eachShare(input), async (nodes, share) => {
+        const outcomes = await giveEach(sealed, own.length > 0 ? own : eachShare(input), async (nodes, share) => {
           const effects = await giveShare(environment, nodes, share, inForce);
           for (const outcome of effects) io.print(renderShare(outcome, paint));
           return effects;
@@ -55,6 +53,7 @@ export function unsealCommand(io: CommandIO = processIO, input: ShareInput = own
         return code;
       }),
     );
+  const source = takesShares(io, command, input);
   return withExitCodes(command, {
     0: 'no node is sealed any more',
     1: 'wrong share, or failed',

@@ -27,6 +27,7 @@ export {
   holdersOf,
   namedRecipients,
   shareHolders,
+  type TurnShares,
 } from './keys/shares.js';
 export { type KeysState, keysState } from './keys/state.js';
 export { type ClientIdentity, Logins } from './logins.js';
@@ -135,7 +136,12 @@ export {
 export { type Build, isOlderBuild, THIS_BUILD } from './spec/build.js';
 export { type ClusterMember, type ClusterSpec, identityOf, membersOf } from './spec/cluster-spec.js';
 export { capabilitiesNow, desiredOf } from './spec/desired.js';
-export { AUTOPILOT_INTERVAL_MS, nodeConfigurationOf, runtimeConfigurationOf } from './spec/runtime.js';
+export {
+  AUTOPILOT_INTERVAL_MS,
+  hasRecoveryRecords,
+  nodeConfigurationOf,
+  runtimeConfigurationOf,
+} from './spec/runtime.js';
 export { deleteSpec, deployedBy, deployedWith, readSpec, writeMembers, writeSpec } from './spec/spec-store.js';
 export { lostSlots } from './status/lost-slots.js';
 export { type ClusterSummary, isSick, quorumLost, statusOf, takesPart, votersOf } from './status/report.js';

@@ -23,6 +23,12 @@ export interface PgpCustodyProps {
   readonly recipients: readonly string[];
   /** Number of shares needed to unseal or to create a root token, 1 to the number of recipients. */
   readonly threshold: number;
+  /**
+   * Whether a threshold of the holders can open snapshots without the seal's key service. With `false`, the loss of that
+   * key is the loss of the cluster and of all its backups.
+   * @default true
+   */
+  readonly recoveryRecords?: boolean;
 }
 
 /**
@@ -38,7 +44,8 @@ export class Custody {
       const fault = faultOf(key);
       if (fault) throw new Error(`Recipient ${index + 1} of ${props.recipients.length} ${fault}. ${FIX}`);
     });
-    return new Custody('pgp', props.recipients.length, props.threshold, props.recipients.map(unixLineEnds));
+    const { recipients, threshold, recoveryRecords } = props;
+    return new Custody('pgp', recipients.length, threshold, recipients.map(unixLineEnds), recoveryRecords);
   }
 
   /**
@@ -53,6 +60,7 @@ export class Custody {
     readonly shares: number,
     readonly threshold: number,
     readonly recipients: readonly string[],
+    readonly recoveryRecords = true,
   ) {
     if (!Number.isInteger(shares) || shares < 1 || shares > 255) {
       throw new Error(`Custody needs 1 to 255 shares, received ${shares}`);

@@ -136,6 +136,7 @@ export class HaCluster extends Construct {
         threshold: custody.threshold,
         recipients: [...custody.recipients],
       },
+      ...(custody.type === 'pgp' && { recoveryRecords: custody.recoveryRecords }),
       ...(!placement.hasNoBalancer && { balancerAddress: placement.address }),
       ...(names.length > 0 && { names: [...names] }),
       ...(certificate?.source && { namesCertificate: certificate.source }),

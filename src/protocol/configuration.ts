@@ -57,6 +57,8 @@ export const runtimeConfiguration = z.object({
   ui: z.boolean(),
   /** Null: snapshots are taken only on request. */
   snapshots: snapshotSchedule.nullable().default(null),
+  /** Whether snapshots get a recovery record. */
+  recovery_records: z.literal(true).optional(),
   /** Null: the audit log stays on the node. */
   audit: auditShipping.nullable().default(null),
   seal: sealConfiguration,
@@ -80,7 +82,8 @@ export type RuntimeConfiguration = z.infer<typeof runtimeConfiguration>;
 /** The configuration without what can change while an engine runs: a change of the rest restarts it. */
 export function readAtStart(configuration: RuntimeConfiguration | null): object {
   const changing = { peers: [], balancer_address: null, snapshots: null, audit: null, former_seal: undefined };
-  return { ...configuration, ...changing, ...(configuration && { seal: withoutWrapping(configuration.seal) }) };
+  const { recovery_records: _, ...rest } = configuration ?? {};
+  return { ...rest, ...changing, ...(configuration && { seal: withoutWrapping(configuration.seal) }) };
 }
 
 /** Name of the credentials that a node needs for its seal, or for the one that it leaves; undefined for none. */

@@ -216,6 +216,11 @@ export function sealKeyOf(seal: SealConfiguration, cluster: string): { readonly 
   return { type: seal.type, key: SEALS[seal.type].keyName(seal, cluster) };
 }
 
+/** Whether this type of seal has its key in a service or an HSM, and not with the share holders. */
+export function needsKeyService(seal: string): boolean {
+  return !['shamir', 'peers', 'static'].includes(seal);
+}
+
 /** Whether the seal is a key in the environment's own transit server, which gives each node its token. */
 export function isOwnTransit(seal: SealConfiguration): boolean {
   return seal.type === 'transit' && seal.credentials_id === undefined;

@@ -117,6 +117,8 @@ export const snapshotState = z.object({
   /** Number of snapshots without a copy in object storage (null without storage), and why the last copy failed. */
   uncopied: z.number().nullable(),
   copy_failure: attempt.nullable(),
+  /** Why the last snapshot got no {@link recoveryRecord}; left out if it got one, or needs none. */
+  record_failure: attempt.optional(),
   /** Key-value engines that the newest one shows to be readable by the leader alone. */
   unsaved: z.number().optional(),
   /** Ids of the snapshots that are dated in the future, which the schedule ignores; left out for none. */
@@ -133,6 +135,21 @@ export type SnapshotKind = z.infer<typeof snapshotKind>;
 
 /** `<time>-<index>`; sorts by time. */
 export const snapshotId = z.string().regex(/^\d{8}T\d{6}Z-\d+$/);
+
+/** Lets a threshold of recovery shares open a snapshot without the seal's key service (decision 085). */
+export const recoveryRecord = z.object({
+  /** Base64 of the root key, encrypted with the recovery key as the Shamir seal does it: nonce, ciphertext and tag. */
+  root_key: z.base64().max(1024),
+  /** The shares of that recovery key: their generation as in the manifest, their number, and how many are needed. */
+  generation: z.string(),
+  shares: z.number().int().min(1),
+  threshold: z.number().int().min(1),
+});
+export type RecoveryRecord = z.infer<typeof recoveryRecord>;
+
+/** `POST /v1/snapshots/record`: the digest of a snapshot's sealed keys. */
+export const recordRequest = z.object({ sealed_keys: z.string() });
+export const recordReply = z.object({ record: recoveryRecord.optional() });
 
 /** The manifest of a kept snapshot. It is public; the archive itself is encrypted by the engine's barrier. */
 export const snapshotManifest = z.object({
@@ -161,6 +178,8 @@ export const snapshotManifest = z.object({
   reason: z.string(),
   /** Key-value engines in it whose secrets cannot be read from it, by the ids of namespace and mount. */
   unreadable: z.array(z.object({ namespace: z.string().nullable(), mount: z.string() })).optional(),
+  /** Left out with a seal that needs no key service, in a lab, and if the stack refuses it. */
+  recovery_record: recoveryRecord.optional(),
   /** Set on a replica that arrived out of turn, and so may be forged: it makes no other snapshot expire. */
   unconfirmed: z.boolean().optional(),
 });

@@ -13,8 +13,10 @@ import { mapLimited } from '../lib/map-limited.js';
 import {
   hasCode,
   isNewerFormat,
+  needsKeyService,
   onCode,
   QuorateError,
+  type RecoveryRecord,
   type SnapshotManifest,
   type SnapshotOrigin,
   snapshotId,
@@ -50,9 +52,15 @@ export class SnapshotDir {
   /**
    * Streams the archive to disk, verifies both the stream and the written file, and only then gives the file its name.
    *
+   * @param recordFor gets the digest of the snapshot's sealed keys. @default it has no recovery record
    * @throws QuorateError `QRT-SNAPSHOT-BROKEN` or `QRT-SNAPSHOT-BACKWARDS`; nothing is kept then.
    */
-  async keep(archive: Readable, origin: SnapshotOrigin, seen?: EntryListener): Promise<SnapshotManifest> {
+  async keep(
+    archive: Readable,
+    origin: SnapshotOrigin,
+    seen?: EntryListener,
+    recordFor?: (sealedKeys: string) => Promise<RecoveryRecord | undefined>,
+  ): Promise<SnapshotManifest> {
     await this.#prepare();
     // Read before the archive comes: a snapshot that somebody else takes meanwhile may end at a higher index than this
     // one.
@@ -64,11 +72,12 @@ export class SnapshotDir {
       .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
     const draft = isOrdinary(origin) ? this.draft() : this.escrowDraft;
     try {
-      const { index, term, shares, size, sha256, unreadable } = await receive(archive, draft, seen);
+      const { index, term, shares, size, sha256, unreadable, sealedKeys } = await receive(archive, draft, seen);
       await assertWritten(draft, sha256);
       // The copy of the cluster that an escrow snapshot is taken from counts its log entries by itself.
       if (isOrdinary(origin)) assertForward(newest, index);
       const { id, taken } = await this.claim(draft, index);
+      const record = needsKeyService(origin.seal.type) ? await recordFor?.(sealedKeys) : undefined;
       const manifest: SnapshotManifest = {
         schema: 1,
         id,
@@ -79,6 +88,7 @@ export class SnapshotDir {
         size,
         sha256,
         taken,
+        ...(record && { recovery_record: record }),
         ...(unreadable.length > 0 && { unreadable: [...unreadable] }),
       };
       // The manifest comes last: a snapshot without one is not a snapshot.

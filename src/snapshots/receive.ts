@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { PassThrough, type Readable } from 'node:stream';
-import { type ArchiveInfo, type EntryListener, inBatches, verifyArchive } from './verify/archive.js';
+import { type ArchiveInfo, type EntryListener, inBatches, readArchive } from './verify/archive.js';
+import { digestOfKeys } from './verify/sealed-keys.js';
 
 /**
  * How much is written between two syncs. A single sync at the end would hold up the engine, whose log is often on this
@@ -16,6 +17,8 @@ export interface Received extends ArchiveInfo {
   readonly size: number;
   /** Hexadecimal. */
   readonly sha256: string;
+  /** See {@link digestOfKeys}. */
+  readonly sealedKeys: string;
 }
 
 /**
@@ -28,7 +31,7 @@ export async function receive(archive: Readable, path: string, seen?: EntryListe
   const file = await open(path, 'wx', 0o600);
   const hash = createHash('sha256');
   const copy = new PassThrough();
-  const verified = verifyArchive(copy, seen);
+  const verified = readArchive(copy, seen);
   const ended = verified.then(nothing, nothing);
   let size = 0;
   let unsynced = 0;
@@ -46,9 +49,9 @@ export async function receive(archive: Readable, path: string, seen?: EntryListe
       else if (!copy.write(chunk)) await Promise.race([once(copy, 'drain').catch(nothing), ended]);
     }
     copy.end();
-    const info = await verified;
+    const { info, keys } = await verified;
     await file.sync();
-    return { ...info, size, sha256: hash.digest('hex') };
+    return { ...info, size, sha256: hash.digest('hex'), sealedKeys: digestOfKeys(keys) };
   } finally {
     copy.destroy();
     await ended;

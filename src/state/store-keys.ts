@@ -71,6 +71,7 @@ const DOCUMENTS = [
   'working/recovery/attempt',
   'working/recovery/token',
   'working/rekey/attempt',
+  'working/rekey/linked',
   'working/rekey/replaced',
   'working/root/attempt',
   'working/ssh/operator',

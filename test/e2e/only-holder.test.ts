@@ -57,10 +57,10 @@ describe('the only holder of a cluster with the peer seal', () => {
     expect(commandsIn(stderr)).toEqual(commandsIn(steps).slice(0, 1));
   });
 
-  test('is told how to enter the share when a terminal asks for it', async () => {
-    const asked = `npx quorate keys root ${lab.environment}`;
+  test('is not asked for the share at a terminal', async () => {
+    const asked = `npx quorate keys root ${lab.environment} --plan`;
     const { text } = await lab.run('script', ['-qec', asked, '/dev/null'], { input: '\n' });
-    expect(text).toContain(`put \`npx quorate keys decrypt ${lab.environment} |\` before this command`);
+    expect(text).toMatch(/using the share of .*generates a root token/s);
   });
 
   test('unseals it with the share of the seal after a power cut of all nodes', async () => {

@@ -1,7 +1,7 @@
 import Handlebars from 'handlebars';
 import { AUDIT_DEVICE } from '../../engine/audit-device.js';
 import { nodeCapabilities } from '../../engine/node-capabilities.js';
-import { hclString, type PeerStanza, pluginStanzas, sealStanza } from '../../engine/stanzas.js';
+import { hclString, type PeerStanza, pluginStanzas, type SealSecrets, sealStanza } from '../../engine/stanzas.js';
 import {
   apiAddrOf,
   hostPortOf,
@@ -141,20 +141,29 @@ function retryJoin({ configuration, identity, listener }: EngineConfigurationInp
  * is added as a disabled stanza, except on a node that never got a token for it and so has nothing to migrate.
  */
 function sealStanzas(input: EngineConfigurationInput): readonly string[] {
-  const { configuration, home, sealToken, sealKeys } = input;
+  const { configuration, sealToken } = input;
   const { seal, former_seal: former } = configuration;
   if (isOwnTransit(seal) && !sealToken) {
     throw new Error('the seal is transit and no token for it was delivered to this node');
   }
-  const credentials = { text: input.sealCredentials, file: home.sealCredentials };
-  const secrets = {
-    token: sealToken,
-    serverCa: home.tls.serverCa,
-    sealCa: home.tls.sealCa,
-    keys: sealKeys,
-    peers: input.peerStanza,
-    credentials,
-  };
+  const secrets = sealSecretsOf(input);
   const leaves = former !== undefined && former.type !== seal.type && (!isOwnTransit(former) || sealToken);
   return [sealStanza(seal, secrets), leaves ? sealStanza(former, secrets, true) : ''].filter((text) => text !== '');
+}
+
+/** The secrets that a node has for its seals. */
+export type DeliveredSecrets = Pick<
+  EngineConfigurationInput,
+  'sealToken' | 'sealKeys' | 'peerStanza' | 'sealCredentials'
+>;
+
+export function sealSecretsOf({ home, ...input }: DeliveredSecrets & { readonly home: AgentHome }): SealSecrets {
+  return {
+    token: input.sealToken,
+    serverCa: home.tls.serverCa,
+    sealCa: home.tls.sealCa,
+    keys: input.sealKeys,
+    peers: input.peerStanza,
+    credentials: { text: input.sealCredentials, file: home.sealCredentials },
+  };
 }

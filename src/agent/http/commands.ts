@@ -14,6 +14,7 @@ import {
   outboundRequest,
   peerKeys,
   QuorateError,
+  recordRequest,
   recoveryRequest,
   releaseRequest,
   replicateRequest,
@@ -51,6 +52,7 @@ import { takeKeys } from '../peers/take-keys.js';
 import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
 import { replicate } from '../snapshots/keep-replicating.js';
+import { recordFor } from '../snapshots/records.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
 import type { Route } from './router.js';
 
@@ -227,6 +229,11 @@ function snapshotCommands(node: Node): Route[] {
     { method: 'POST', path: `${path}/replicate`, answer: (body) => replicate(node, replicateRequest.parse(body)) },
     { method: 'POST', path: `${path}/delete`, answer: (body) => node.replicas.delete(snapshotRequest.parse(body).id) },
     { method: 'POST', path: `${path}/take`, answer: (body) => exchanged.take(takeRequest.parse(body)) },
+    {
+      method: 'POST',
+      path: `${path}/record`,
+      answer: async (body) => ({ record: await recordFor(node, recordRequest.parse(body).sealed_keys) }),
+    },
     { method: 'POST', path: `${path}/fetch`, answer: (body) => exchanged.fetch(snapshotManifest.parse(body)) },
     {
       method: 'POST',

@@ -103,7 +103,7 @@ export async function generateOperatorKey({ env }: CommandIO, run: string, hasCl
           `  ${file}`,
           'Back it up: without it you cannot generate an admin token or restore a backup.',
           `To add holders later, put their public keys into ${HOLDERS}, deploy, and run`,
-          `  ${run} quorate keys decrypt prod | ${run} quorate keys rekey prod`,
+          `  ${run} quorate keys rekey prod`,
           'See node_modules/quorate/docs/guides/share-holders.md.',
         ]
     ).join('\n'),

@@ -5,17 +5,19 @@ import { rootTokenJob } from '../../operations/keys/root-token.js';
 import { asDayTwo, type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
 import { recordToken } from '../login/token-origin.js';
-import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
+import { personalShares, takesShares } from '../unseal/own-shares.js';
+import { renderTurn, type ShareInput } from '../unseal/read-share.js';
 import { unusedDirectory } from '../unseal/write-shares.js';
 
 /** `quorate keys rekey ENV [--cancel]` */
 export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('rekey')
     .description(
-      'replace the key shares: read one current share from standard input; the new ones go to the holders in the deployed stack',
+      'replace the key shares: enter your current share; the new ones go to the holders in the deployed stack',
     )
     .summary("enter a share to generate new shares for the stack's holders")
     .option('--cancel', 'discard the new shares; the current ones stay valid', false);
+  const source = takesShares(io, command, input);
   return dayTwoOptions(command).action((name: string, { cancel, ...options }: DayTwoOptions & { cancel: boolean }) =>
     cancel
       ? runDayTwo(io, name, options, {
@@ -25,7 +27,7 @@ export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
         })
       : runDayTwo(io, name, options, {
           kind: 'keys-rekey',
-          prepare: async (environment, spec) => rekeyJob(await personalShare(environment, spec, input)),
+          prepare: async (environment, spec) => rekeyJob(await personalShares(source, { environment, spec })),
           render: ({ given, required, made, holders }) =>
             made
               ? `${holders.length} new shares are stored, not in use yet; hand them out with \`quorate keys export ${name} --new --to ${unusedDirectory(io.cwd, 'new-shares')}\`, then each new holder runs \`quorate keys verify ${name}\``
@@ -38,12 +40,13 @@ export function rekeyCommand(io: CommandIO, input: ShareInput): Command {
 export function rootCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('root')
     .description(
-      'read one share from standard input to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
+      'enter your share to generate a root token; it is printed for whoever gives the last share. Revoke it after use',
     )
     .summary('enter a share to generate a root token');
+  const source = takesShares(io, command, input);
   return asDayTwo(io, command, () => ({
     kind: 'keys-root',
-    prepare: async (environment, spec) => rootTokenJob(await personalShare(environment, spec, input)),
+    prepare: async (environment, spec) => rootTokenJob(await personalShares(source, { environment, spec })),
     onResult: async ({ token }, environment) => {
       if (token !== null) await recordToken(io, environment, token);
     },

@@ -47,11 +47,7 @@ export function decryptCommand(io: CommandIO): Command {
 }
 
 /** Decrypts the caller's share in the store. @throws QuorateError `QRT-PRIVATE-KEY` */
-export async function ownShare(
-  { cwd, env }: CommandIO,
-  name: string,
-  options: Options = { new: false, seal: false },
-): Promise<string> {
+async function ownShare({ cwd, env }: CommandIO, name: string, options: Options): Promise<string> {
   const { environment, spec } = await deployed(cwd, name);
   const kept = options.seal
     ? (await peerSealShares(environment, spec))?.shares

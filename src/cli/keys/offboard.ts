@@ -5,7 +5,6 @@ import type { ClusterSpec } from '../../cluster/index.js';
 import { HolderKeys } from '../../custody/index.js';
 import { findProjectDir } from '../../environment/index.js';
 import { type CommandIO, interruptible, textOf } from '../../lib/index.js';
-import { needsKeyService } from '../../operations/backup/records.js';
 import { withDeployLock } from '../../operations/heal/busy.js';
 import { labHoldsShares } from '../../operations/keys/report.js';
 import {
@@ -17,7 +16,7 @@ import {
 } from '../../operations/offboard/record.js';
 import { type OffboardingContext, rotateAfter } from '../../operations/offboard/rotations.js';
 import { onMachines } from '../../operations/set-up/offboarding.js';
-import { administratorNames, administratorsFile, onCode } from '../../schema/index.js';
+import { administratorNames, administratorsFile, needsKeyService, onCode } from '../../schema/index.js';
 import { confirm } from '../confirm.js';
 import { type DayTwoOptions, type Deployed, dayTwoOptions, deployed, renderSteps } from '../day-two.js';
 import { environmentCommand } from '../exit.js';

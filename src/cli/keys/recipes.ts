@@ -1,10 +1,8 @@
 // Commands for share holders, as they are typed. Each is in backticks, so that a terminal does not break it into lines.
 import type { ClusterSpec } from '../../cluster/index.js';
 import { personalKeyFile, SealedStore } from '../../custody/index.js';
-import { type Environment, stackName } from '../../environment/index.js';
+import type { Environment } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { peerSealShares } from '../../operations/keys/peer-seal.js';
-import { readShares } from '../../operations/keys/report.js';
 
 /** The people who hold the shares in use. */
 export interface Holding {
@@ -34,59 +32,26 @@ function plainSharesRecipe(command: string, { holders, threshold }: Holding): re
 
 /** How the holders of an environment generate a root token, one step per line. */
 export function rootTokenRecipe(name: string, holding: Holding): readonly string[] {
-  const { holders, threshold, keyFile } = holding;
   const root = `npx quorate keys root ${name}`;
   if (holding.hasPlainShares) return plainSharesRecipe(root, holding);
-  const own = `npx quorate keys decrypt ${name} | ${root}`;
-  const withGpg = `gpg --decrypt shares/share-1-*.pgp | ${root}`;
-  const exported = `\`npx quorate keys export ${name} --to shares\``;
-  if (holders === 1)
-    return keyFile ? [`\`export VAULT_TOKEN=$(${own})\``] : [exported, `\`export VAULT_TOKEN=$(${withGpg})\``];
-  return [
-    exported,
-    `Then ${threshold} of the ${holders} holders run this, each with their own file; the last one gets the token:`,
-    `\`${withGpg}\``,
-    ...(keyFile ? [`For your own share: \`${own}\``] : []),
-  ];
+  if (holding.holders > 1) return turnsRecipe(root, holding, 'gets the token');
+  // With this pipe it also works in a script whose standard input stays open.
+  const own = holding.keyFile ? `npx quorate keys decrypt ${name} | ` : '';
+  return [`\`export VAULT_TOKEN=$(${own}${root})\``];
 }
 
 /** How the holders of an environment create its first administrators, one step per line. */
 export function bootstrapRecipe(name: string, holding: Holding): readonly string[] {
-  const { holders, threshold, keyFile } = holding;
   const login = `npx quorate login ${name} --bootstrap YOUR-NAME`;
   if (holding.hasPlainShares) return plainSharesRecipe(login, holding);
-  if (threshold === 1 && keyFile) return [`\`${login}\``];
-  const turns = `Then ${threshold} of the ${holders} holders run this, each with their own file; the last one sets a password:`;
-  return [
-    `\`npx quorate keys export ${name} --to shares\``,
-    ...(holders > 1 ? [turns] : []),
-    `\`gpg --decrypt shares/share-1-*.pgp | ${login}\``,
-    ...(keyFile ? [`For your own share: \`${login}\``] : []),
-  ];
+  return holding.holders === 1 ? [`\`${login}\``] : turnsRecipe(login, holding, 'sets a password');
 }
 
-/** Before a terminal asks for a share: tells a holder whose key is on this workstation how to enter theirs. */
-export async function hintAtOwnShare(
-  ask: (text: string) => void,
-  environment: Environment,
-  spec: ClusterSpec,
-  which: 'in force' | 'pending' | 'seal',
-): Promise<void> {
-  const find = async (option: string, kept: Promise<Awaited<ReturnType<typeof readShares>> | undefined>) => {
-    const recipients = (await kept.catch(() => undefined))?.recipients;
-    return recipients && { option, recipients };
-  };
-  const found =
-    which === 'seal'
-      ? await find(
-          ' --seal',
-          peerSealShares(environment, spec).then((kept) => kept?.shares),
-        )
-      : ((which === 'pending' ? await find(' --new', readShares(environment, spec, true)) : undefined) ??
-        (await find('', readShares(environment, spec, false))));
-  if (!found || personalKeyFile(process.env, found.recipients) === undefined) return;
-  const decrypt = `npx quorate keys decrypt ${stackName(process.cwd(), environment.name)}${found.option}`;
-  ask(`To use your own share, press Ctrl-C and put \`${decrypt} |\` before this command.\n`);
+function turnsRecipe(command: string, { holders, threshold }: Holding, result: string): readonly string[] {
+  return [
+    `${threshold} of the ${holders} holders run this, each with their own PGP key; the last one ${result}:`,
+    `\`${command}\``,
+  ];
 }
 
 /**

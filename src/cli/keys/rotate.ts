@@ -5,7 +5,8 @@ import { type RootTurn, rotateRootJob } from '../../operations/keys/rotate-root.
 import { exposureDuring } from '../../operations/keys/rotation-end.js';
 import { type DayTwoOptions, dayTwoOptions, runDayTwo } from '../day-two.js';
 import { environmentCommand } from '../exit.js';
-import { personalShare, renderTurn, type ShareInput } from '../unseal/read-share.js';
+import { personalShares, type ShareSource, takesShares } from '../unseal/own-shares.js';
+import { renderTurn, type ShareInput } from '../unseal/read-share.js';
 import { unusedDirectory } from '../unseal/write-shares.js';
 
 /** `quorate keys rotate ENV [--root]` */
@@ -13,14 +14,11 @@ export function rotateCommand(io: CommandIO, input: ShareInput): Command {
   const command = environmentCommand('rotate')
     .description('rotate the encryption key; when somebody has left, add --root')
     .summary('rotate the encryption key, or the root key too')
-    .option(
-      '--root',
-      "also replace the root key and a peer seal's master key; reads one share from standard input",
-      false,
-    );
+    .option('--root', "also replace the root key and a peer seal's master key; takes your share", false);
+  const source = takesShares(io, command, input);
   return dayTwoOptions(command).action((name: string, options: { root: boolean; plan: boolean; json: boolean }) =>
     options.root
-      ? rotateRoot(io, input, name, options)
+      ? rotateRoot(io, source, name, options)
       : runDayTwo(io, name, options, {
           kind: 'keys-rotate',
           prepare: () => rotateKeyJob,
@@ -29,13 +27,13 @@ export function rotateCommand(io: CommandIO, input: ShareInput): Command {
   );
 }
 
-function rotateRoot(io: CommandIO, input: ShareInput, name: string, options: DayTwoOptions): Promise<void> {
+function rotateRoot(io: CommandIO, source: ShareSource, name: string, options: DayTwoOptions): Promise<void> {
   let exposure: Error | undefined;
   return runDayTwo<RootTurn>(io, name, options, {
     kind: 'keys-rotate-root',
     prepare: async (environment, spec) => {
       const which = spec.seal.type === 'shamir' ? 'pending' : 'in force';
-      return rotateRootJob(await personalShare(environment, spec, input, which));
+      return rotateRootJob(await personalShares(source, { environment, spec }, which));
     },
     onResult: async ({ rotated }) => {
       if (rotated) exposure = exposureDuring(rotated, `quorate keys rotate ${name} --root`);

@@ -1,9 +1,18 @@
 // From key shares to named administrators. Terraform creates them; only their passwords are written here.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import type { TurnShares } from '../../cluster/index.js';
 import { findProjectDir } from '../../environment/index.js';
 import { textOf } from '../../lib/index.js';
-import { ADMINISTRATORS, administratorNames, administratorsFile, onCode, QuorateError } from '../../schema/index.js';
+import {
+  ADMINISTRATORS,
+  administratorNames,
+  administratorsFile,
+  hasCode,
+  onCode,
+  QuorateError,
+} from '../../schema/index.js';
 import { applyPlan, LinesView } from '../../terraform/apply.js';
 import { administratorsStack } from '../../terraform/configuration-stacks.js';
 import { changesIn } from '../../terraform/plan-changes.js';
@@ -11,9 +20,8 @@ import { planStack, type StackPlan } from '../../terraform/stack-plan.js';
 import { synthesise } from '../../terraform/synthesis.js';
 import { findLostObjects } from '../configuration/lost-objects.js';
 import { configurationProblem } from '../deploy/configuration-check.js';
-import { ownShare } from '../keys/decrypt.js';
-import { type Holding, holdingOf, rootRevocationRecipe } from '../keys/recipes.js';
-import { ownInput, personalShare, pipedShares } from '../unseal/read-share.js';
+import { holdingOf, rootRevocationRecipe } from '../keys/recipes.js';
+import { personalShares, type ShareSource } from '../unseal/own-shares.js';
 import { ownerOf, storeToken } from './own-token.js';
 import { logInWithPassword, newPasswords, writePassword } from './passwords.js';
 import type { Session } from './session.js';
@@ -30,7 +38,12 @@ const USERS = `vault_generic_endpoint.${ADMINISTRATORS.resource}`;
  * @param source of the passwords; without it, the terminal asks
  * @throws QuorateError `QRT-ADMINISTRATORS`, `QRT-PASSWORD`, `QRT-POLICY-EXISTS`, and the errors of shares and of planning
  */
-export async function bootstrap(session: Session, users: readonly string[], source?: string): Promise<void> {
+export async function bootstrap(
+  session: Session,
+  users: readonly string[],
+  shares: ShareSource,
+  source?: string,
+): Promise<void> {
   const { io, name, environment, spec, env } = session;
   const stack = await stackOf(session);
   // Nobody should give a share for a cluster that this workstation cannot use.
@@ -39,7 +52,9 @@ export async function bootstrap(session: Session, users: readonly string[], sour
   const { variable, token: exported } = (await exportedToken(io, session)) ?? {};
   const found = (await temporary.find()) ?? ((await ownerOf(session, exported))?.isRoot ? exported : undefined);
   const holding = await holdingOf(env, environment, spec);
-  const share = found ? null : await shareOf(session, holding, source === '-');
+  // The only holder needs no pipe, and a script may have left one open.
+  const ignoresInput = source === '-' || (holding.threshold === 1 && holding.keyFile !== undefined);
+  const share = found ? null : await shareOf(session, shares, ignoresInput);
   // Of several holders, only the last one is asked.
   const known = source !== undefined || holding.threshold === 1 ? await newPasswords(io, users, source) : undefined;
   const root = found ?? (await temporary.generate(share));
@@ -73,20 +88,18 @@ async function stackOf({ io, name }: Session): Promise<string> {
   throw failure(`no stack declares the administrators of ${name}`, `Add one: ${GUIDE}#add-the-stack-to-a-project.`);
 }
 
-/** A piped share comes before the one for this workstation's key: several holders may sit at one workstation. */
 async function shareOf(
-  session: Session,
-  { keyFile, threshold }: Holding,
+  { environment, spec }: Session,
+  source: ShareSource,
   isInputTaken: boolean,
-): Promise<string | null> {
-  const { io, name, environment, spec } = session;
-  if (keyFile) {
-    const [piped] = threshold === 1 || isInputTaken || process.stdin.isTTY ? [] : await pipedShares(ownInput);
-    return piped ?? (await ownShare(io, name));
-  }
-  if (isInputTaken && spec.custody.type !== 'lab')
-    throw new QuorateError('QRT-PASSWORD', 'standard input is needed for your share', 'Use password=@FILE.');
-  return await personalShare(environment, spec, ownInput);
+): Promise<TurnShares> {
+  if (!isInputTaken) return await personalShares(source, { environment, spec });
+  return await personalShares({ ...source, stdin: Readable.from([]) }, { environment, spec }).catch(
+    (error: unknown) => {
+      if (!hasCode(error, 'QRT-WRONG-SHARE')) throw error;
+      throw new QuorateError('QRT-PASSWORD', 'standard input is needed for your share', 'Use password=@FILE.');
+    },
+  );
 }
 
 async function addToList({ io, name }: Session, users: readonly string[]): Promise<void> {

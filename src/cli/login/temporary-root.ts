@@ -1,5 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { TurnShares } from '../../cluster/index.js';
 import { personalKeyDirectory } from '../../custody/index.js';
 import { hexSha256, interruptible, writeFileAtomically } from '../../lib/index.js';
 import { runOperation } from '../../operations/job/run.js';
@@ -29,7 +30,7 @@ export class TemporaryRoot {
   }
 
   /** One share holder's turn. Undefined while more shares are needed. @param share null in a lab */
-  async generate(share: string | null): Promise<string | undefined> {
+  async generate(share: TurnShares): Promise<string | undefined> {
     const { io, environment, spec, client } = this.session;
     await mkdir(dirname(this.file), { recursive: true, mode: 0o700 });
     return await interruptible(async (signal) => {

@@ -7,7 +7,7 @@ import type { StoreExtract } from '../../operations/kits/extract.js';
 import { kitError, type OpenKit } from '../../operations/kits/format.js';
 import { type Progress, readProgress } from '../../operations/kits/progress.js';
 import { assertLost, assertStillLost, membersIn, type Search } from '../../operations/kits/survivors.js';
-import { type ChosenShares, chooseShares, extractOf } from '../../operations/kits/verify.js';
+import { type ChosenShares, chooseShares, extractOf, manifestFor } from '../../operations/kits/verify.js';
 import type { Backups } from '../../platforms/index.js';
 import { reasonOf, type SnapshotManifest, sizeIn } from '../../schema/index.js';
 import { refuseNewer, SnapshotDir } from '../../snapshots/index.js';
@@ -87,11 +87,12 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
   const scratch = privateDir('restore', cacheDirectory());
   try {
     const downloads = new SnapshotDir(scratch.path);
-    const { listed, manifest, archive } = await download(run, backups, downloads);
-    const chosen = await chooseShares(kits, extract, manifest, archive).catch((error: unknown) => {
+    const { listed, manifest: stored, archive } = await download(run, backups, downloads);
+    const chosen = await chooseShares(kits, extract, stored, archive, listed).catch((error: unknown) => {
       noteBackups(io, listed);
       throw error;
     });
+    const manifest = await manifestFor(target.cluster.seal.type, stored, chosen);
     const checking = checkTarget(run, manifest, archive);
     const notes = options.plan
       ? await checking.catch((error: unknown) => [`A restore would stop now: ${reasonOf(error)}`])
@@ -103,7 +104,7 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
     }
     io.note(renderPlan(plan));
     if (!options.yes) await confirm(io, target.stack, 'the restore');
-    const progress = await rebuild.begin(manifest, archive, await backups.preserve(manifest, downloads));
+    const progress = await rebuild.begin(manifest, archive, await backups.preserve(stored, downloads));
     return { ...chosen, extract, progress };
   } finally {
     scratch.remove();

@@ -10,7 +10,7 @@ import {
   personalKeyDirectory,
   personalKeyFiles,
 } from '../../custody/index.js';
-import { type CommandIO, textOf } from '../../lib/index.js';
+import { type CommandIO, ignoreInGit, textOf } from '../../lib/index.js';
 import { kitError, LARGEST_KIT_BYTES, type OpenKit, unpackKit } from '../../operations/kits/format.js';
 import { newestEdition } from '../../operations/kits/verify.js';
 import { onCode, reasonOf, sizeIn } from '../../schema/index.js';
@@ -21,6 +21,9 @@ export interface KitOptions {
   readonly key: readonly string[];
   readonly yes: boolean;
 }
+
+/** The files that the holders send each other. */
+const EXCHANGED = ['/restore-*-request.asc', '/restore-*-reply-*.gpg'];
 
 /** The variables under which the restore's key is a personal key. */
 const requestHome = ({ env }: CommandIO, name: string) => ({
@@ -38,16 +41,21 @@ export async function readGiven({ cwd }: CommandIO, file: string): Promise<Buffe
   }
 }
 
-async function openKits(io: CommandIO, name: string, options: KitOptions): Promise<readonly OpenKit[]> {
+/** @param name of their environment; null for any. @throws QuorateError `QRT-KIT`, `QRT-PRIVATE-KEY` */
+export async function openKits(
+  io: CommandIO,
+  name: string | null,
+  options: Pick<KitOptions, 'kit' | 'key'>,
+): Promise<readonly OpenKit[]> {
   const files = [
     ...options.key.map((file) => resolve(io.cwd, file)),
-    ...(await personalKeyFiles(requestHome(io, name))),
+    ...(name === null ? [] : await personalKeyFiles(requestHome(io, name))),
   ];
   const keys = await HolderKeys.open(io.env, files);
   const kits: OpenKit[] = [];
   for (const file of options.kit) {
     const kit = await unpackKit(file, await readGiven(io, file), keys);
-    if (kit.environment !== name || kit.cluster_id !== (kits[0] ?? kit).cluster_id)
+    if (kit.environment !== (name ?? kit.environment) || kit.cluster_id !== (kits[0] ?? kit).cluster_id)
       throw kitError(`${file} belongs to another cluster (${kit.environment}, ${kit.cluster_id})`, 'Leave it out.');
     io.note(`opened the kit of ${kit.holder.name} from ${kit.created.slice(0, 10)}, edition ${kit.edition}`);
     kits.push(kit);
@@ -67,6 +75,7 @@ export async function openThreshold(io: CommandIO, name: string, options: KitOpt
     (await readFile(kept, 'utf8').catch(onCode(undefined, 'ENOENT'))) ??
     (await createPersonalKey(home, `Restore of ${name}`)).publicKey;
   const file = `restore-${name}-request.asc`;
+  ignoreInGit(io.cwd, EXCHANGED);
   for (const path of [kept, resolve(io.cwd, file)]) await writeFile(path, request);
   throw kitError(
     `there are only ${current.length} of the ${newest?.threshold} kits of edition ${newest?.edition} that are needed`,
@@ -84,6 +93,7 @@ export async function writeReplies(io: CommandIO, name: string, requestFile: str
   const kits = await openKits(io, name, options);
   io.note(`Whoever has made the request ${recipient.fingerprint} gets your shares. Compare that with them in person.`);
   if (!options.yes) await confirm(io, name, 'the reply');
+  ignoreInGit(io.cwd, EXCHANGED);
   const written = kits.map(async (kit) => {
     const file = `restore-${name}-reply-${kit.edition}-${kit.holder.fingerprint.slice(-8)}.gpg`;
     const content = await encryptFile(Buffer.from(JSON.stringify(kit)), recipient.key);

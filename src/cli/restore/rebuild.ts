@@ -101,7 +101,7 @@ export class Rebuild {
         environment,
         spec,
         'adopt',
-        adoptJob(this.archiveOf(manifest), async () => ({ shares })),
+        adoptJob(this.archiveOf(manifest), async () => ({ shares }), shares),
         options,
       );
       await runOperation(

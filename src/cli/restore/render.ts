@@ -55,7 +55,7 @@ export function renderPlan({
     '',
     verified
       ? `verified: the kits open ${snapshot}`
-      : `not verified: ${snapshot} is intact, but only its key service can check the shares`,
+      : `not verified: ${snapshot} is intact, but has no recovery record, so only its key service can open it`,
     keeps_ca ? 'Clients keep their CA.' : 'Clients may need a new CA: the kits do not have its key.',
     ...notes,
     '',

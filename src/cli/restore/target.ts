@@ -71,17 +71,17 @@ export function assertRestorable(io: CommandIO, target: Target, manifest: Snapsh
   if (hasOwnState) {
     throw kitError(
       'the stack has a remote backend or a cloud account, which this command cannot rebuild',
-      'Unpack the kits, and follow node_modules/quorate/docs/guides/restore.md#without-the-store-or-after-a-destroy.',
+      'Use `quorate adopt --snapshot FILE --kit FILES`: node_modules/quorate/docs/guides/restore.md#without-the-store-or-after-a-destroy.',
     );
   }
   if (isCi(io)) throw kitError('the store is rebuilt on this computer, and CI is set', 'Restore from a workstation.');
   if (cluster.name !== clusterName)
     throw kitError(`the stack calls its cluster ${cluster.name}`, `Give the HaCluster the id ${clusterName} again.`);
   const { type } = manifest.seal;
-  if (type !== 'shamir' && type !== cluster.seal.type)
+  if (type !== 'shamir' && type !== cluster.seal.type && !manifest.recovery_record)
     throw kitError(
-      `the snapshot has the seal ${type}, and the stack ${cluster.seal.type}`,
-      "Specify the snapshot's seal.",
+      `the snapshot has the seal ${type} and no recovery record, and the stack has the seal ${cluster.seal.type}`,
+      "Specify the snapshot's seal, or choose another snapshot with --snapshot ID.",
     );
   if (credentialsId !== undefined && credentials === undefined) throw noCredentials();
   assertFits(manifest, { ...manifest, engine: cluster.engine });

@@ -80,7 +80,7 @@ export async function giveShare(
  */
 export async function giveEach(
   nodes: readonly string[],
-  shares: AsyncIterable<string>,
+  shares: AsyncIterable<string> | readonly string[],
   give: (nodes: readonly string[], share: string) => Promise<readonly ShareOutcome[]>,
 ): Promise<readonly ShareOutcome[]> {
   const last = new Map<string, ShareOutcome>();

@@ -1,10 +1,10 @@
 import type { CommandIO } from '../../lib/index.js';
-import { bringKeyBack, type KeyOutcome } from '../../operations/keys/peer-seal.js';
+import { bringKeyBack, type KeyOutcome, peerSealShares } from '../../operations/keys/peer-seal.js';
 import { deployCommand, paintFor } from '../../schema/index.js';
 import type { Deployed } from '../day-two.js';
 import { EXIT } from '../exit.js';
-import { hintAtOwnShare } from '../keys/recipes.js';
-import { readShares, type ShareInput, sharesIn } from './read-share.js';
+import { enoughShares, type ShareSource } from './own-shares.js';
+import { sharesIn } from './read-share.js';
 
 /** Options of `quorate unseal`. */
 export interface UnsealOptions {
@@ -15,14 +15,13 @@ export interface UnsealOptions {
 /** Brings back the key of a peer seal, and prints a line for every member. @returns the exit code */
 export async function unsealPeers(
   io: CommandIO,
-  input: ShareInput,
+  input: ShareSource,
   { environment, spec }: Deployed,
   { node, shares }: UnsealOptions,
 ): Promise<number> {
-  const ask = async (threshold: number) => {
-    if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, 'seal');
-    return (await readShares(input, threshold)).map((one) => sharesIn(one)[0] ?? '');
-  };
+  const kept = async () => (await peerSealShares(environment, spec))?.shares;
+  const ask = async (threshold: number) =>
+    (await enoughShares(input, { environment, spec }, kept, threshold)).map((one) => sharesIn(one)[0] ?? '');
   const source = { fromShares: shares, ask, progress: io.note };
   const outcomes = await bringKeyBack(environment, spec, source, node);
   const paint = paintFor(io.interactive, io.env);

@@ -1,10 +1,6 @@
 import { Readable } from 'node:stream';
-import type { ClusterSpec } from '../../cluster/index.js';
-import type { Environment } from '../../environment/index.js';
 import { decodeText, readHidden } from '../../lib/index.js';
-import { labHoldsShares } from '../../operations/keys/report.js';
 import { hasCode, QuorateError } from '../../schema/index.js';
-import { hintAtOwnShare } from '../keys/recipes.js';
 
 /** A share of a 256-bit key is 33 bytes: 66 characters. A whole file is not one. */
 const LONGEST_SHARE = 512;
@@ -90,7 +86,7 @@ function firstShare(given: string): string {
     share === ''
       ? 'no share was given on standard input'
       : `a share is hexadecimal or base64, in UTF-8 or in UTF-16 with a byte-order mark, but the input is ${share.length} characters of something else`,
-    'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`. With a key that `quorate init` generated, pipe from `quorate keys decrypt ENVIRONMENT`.',
+    'Enter one share: type it when asked, or pipe it, as in `gpg --decrypt share.asc | quorate unseal ENVIRONMENT`. With no input, Quorate uses the private keys on this workstation; --key FILE names another.',
   );
 }
 
@@ -191,18 +187,6 @@ async function typed(input: ShareInput, question: string, isEnough?: (text: stri
   const text = await readHidden(input, question, isEnough);
   if (text === null) throw new Error('ended by Ctrl-C; no share was given');
   return text;
-}
-
-/** Reads the user's share from standard input; null in a lab, which has its own key to decrypt all shares. */
-export async function personalShare(
-  environment: Environment,
-  spec: ClusterSpec,
-  input: ShareInput,
-  which: 'in force' | 'pending' = 'in force',
-): Promise<string | null> {
-  if (await labHoldsShares(environment, spec, which)) return null;
-  if (input.stdin.isTTY === true) await hintAtOwnShare(input.ask, environment, spec, which);
-  return await readShare(input);
 }
 
 /** Says how many shares have been given and what the next share holder has to do. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { findProjectDir } from '../../environment/index.js';
 import { type CommandIO, ignoreInGit, writeFileAtomically } from '../../lib/index.js';
@@ -32,15 +32,17 @@ async function writeKits(io: CommandIO, { environment, spec }: Deployed, dir: st
   });
   if (!made) return [];
   ignoreInGit(dir, ['/kit-*.tar.gpg']);
-  // One of the same name is of the same edition.
-  for (const { file, content } of made.kits)
-    if (!existsSync(join(dir, file))) await writeFileAtomically(join(dir, file), content, { mode: 0o600 });
+  const present = await readdir(dir);
+  const withoutTime = (file: string) => file.replace(/T\d{6}Z-/, '-');
+  const written = made.kits.map(async ({ name, fingerprint, file, content }) => {
+    // One of the same day, edition and holder is as good.
+    const same = present.find((one) => withoutTime(one) === withoutTime(file));
+    if (same === undefined) await writeFileAtomically(join(dir, file), content, { mode: 0o600 });
+    return { holder: visible(name), fingerprint, file: join(dir, same ?? file) };
+  });
+  const kits = await Promise.all(written);
   await recorded(io, recordKits(environment, made.edition));
-  return made.kits.map(({ name, fingerprint, file }) => ({
-    holder: visible(name),
-    fingerprint,
-    file: join(dir, file),
-  }));
+  return kits;
 }
 
 /** Exports into a new directory below `shares` in the project. Returns one line about each file to hand out. */

@@ -2,6 +2,7 @@ import {
   type AgentStatus,
   digestOf,
   type InitState,
+  PROTOCOL_VERSION,
   type RuntimeConfiguration,
   slownessOf,
 } from '../../schema/index.js';
@@ -98,7 +99,9 @@ function configurationState(
 ): ConfigurationState {
   if (configuration.digest === null) return 'none';
   if (!desired) return 'current';
-  if (configuration.digest !== digestOf(wanted)) return 'outdated';
+  const { recovery_records: _, ...ofPreviousRelease } = wanted;
+  const known = configuration.format === PROTOCOL_VERSION ? wanted : ofPreviousRelease;
+  if (configuration.digest !== digestOf(known)) return 'outdated';
   return configuration.restart_needed ? 'restart' : 'current';
 }
 

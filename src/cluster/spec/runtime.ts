@@ -1,5 +1,5 @@
 import { additionsOf, engineCapabilities } from '../../engine/index.js';
-import { isSecondary, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
+import { isSecondary, needsKeyService, type RuntimeConfiguration, sealConfiguration } from '../../schema/index.js';
 import type { OperationState } from '../model/index.js';
 import { type ClusterSpec, membersOf } from './cluster-spec.js';
 
@@ -22,6 +22,7 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
     autopilot_interval_ms: AUTOPILOT_INTERVAL_MS,
     ui: spec.settings.ui,
     snapshots: spec.snapshots,
+    ...(hasRecoveryRecords(spec) && { recovery_records: true }),
     audit: spec.audit,
     seal: sealOf(spec.seal),
     ...(spec.former_seal && { former_seal: sealOf(spec.former_seal) }),
@@ -44,6 +45,11 @@ export function nodeConfigurationOf(
 ): RuntimeConfiguration {
   const reads = spec.follower_reads === true && isSecondary(id) && !secondLeads;
   return runtimeConfigurationOf(reads ? { ...spec, standby_reads: true } : spec);
+}
+
+/** Other seals need none, because the recovery kits have their keys. A lab has no kits. */
+export function hasRecoveryRecords({ seal, custody, recovery_records }: ClusterSpec): boolean {
+  return recovery_records === true && custody.type === 'pgp' && needsKeyService(seal.type);
 }
 
 /** Whether standbys have to be told to forward reads: only those of some engines answer them from their own state. */

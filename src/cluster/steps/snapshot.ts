@@ -4,7 +4,7 @@ import { type EntryListener, fetchCopy } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
 import { shareSnapshot } from '../snapshots/share.js';
 import { throughStorage } from '../snapshots/through-storage.js';
-import { runtimeConfigurationOf } from '../spec/runtime.js';
+import { hasRecoveryRecords, runtimeConfigurationOf } from '../spec/runtime.js';
 import { activeAddress, agentAt, releaseAt, type StepContext } from './context.js';
 
 /** Large stores take their time. A transfer that stalls is noticed by the engine's own connection. */
@@ -85,5 +85,16 @@ async function take(
       ...why,
     },
     seen,
+    hasRecoveryRecords(spec) ? (sealedKeys) => recordFrom(context, address, sealedKeys) : undefined,
   );
+}
+
+/** A snapshot without a recovery record is better than none. */
+async function recordFrom({ access, signal, progress }: StepContext, leader: string, sealedKeys: string) {
+  const record = await agentAt(access.platform, leader)
+    .then((agent) => agent?.recoveryRecord(sealedKeys, signal))
+    .catch(() => undefined);
+  if (!record)
+    progress("this snapshot has no recovery record: it opens with the seal's key, or with the record of a later one");
+  return record;
 }

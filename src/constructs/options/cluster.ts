@@ -84,7 +84,7 @@ trackOptions('Certificate', Certificate, {
 } satisfies FactoriesOf<typeof Certificate>);
 
 trackOptions('Custody', Custody, {
-  pgp: [{ recipients: true, threshold: true }],
+  pgp: [{ recipients: true, threshold: true, recoveryRecords: true }],
   lab: [{ shares: true, threshold: true }],
 } satisfies FactoriesOf<typeof Custody>);
 

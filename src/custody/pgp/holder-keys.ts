@@ -1,7 +1,13 @@
 // Files for share holders, and the private keys with which the people at this workstation open them.
 import { execa } from 'execa';
+import { QuorateError, visible } from '../../schema/index.js';
 import { loadOpenPgp } from './load.js';
 import { type PersonalKey, personalKeyFiles, readPersonalKey } from './personal-keys.js';
+
+/** The status line of gpg, after its message in the user's language. */
+const KEY_FAILED = /^(.*)\n\[GNUPG:\] ERROR pkdecrypt_failed (\d+)/m;
+/** In libgpg-error, the low 16 bits are the code of an error, and the others its source. */
+const [ERROR_CODES, NO_SECRET_KEY] = [2 ** 16, 17];
 
 /** @param publicKey base64 of the binary key */
 export async function encryptFile(content: Uint8Array, publicKey: string): Promise<Uint8Array> {
@@ -28,23 +34,18 @@ export class HolderKeys {
   }
 
   /** @throws QuorateError `QRT-PRIVATE-KEY` */
-  static async only(file: string): Promise<HolderKeys> {
-    return new HolderKeys([await readPersonalKey(file)], null);
+  static async only(...files: readonly string[]): Promise<HolderKeys> {
+    return new HolderKeys(await Promise.all(files.map(readPersonalKey)), null);
   }
 
-  /** Undefined if no key opens the message, or if it is damaged. `gpg` may ask for a passphrase. */
+  /**
+   * Undefined if no key opens the message, or if it is damaged. `gpg` may ask for a passphrase.
+   *
+   * @throws QuorateError `QRT-PRIVATE-KEY` if `gpg` has the key, and cannot use it
+   */
   async decrypt(message: Uint8Array): Promise<Buffer | undefined> {
     const opened = await this.#withFiles(message).catch(() => undefined);
-    if (opened || this.env === null) return opened;
-    const options = {
-      input: message,
-      env: this.env,
-      extendEnv: false,
-      reject: false,
-      stripFinalNewline: false,
-    } as const;
-    const { failed, stdout } = await execa('gpg', ['--quiet', '--decrypt'], { ...options, encoding: 'buffer' });
-    return failed ? undefined : Buffer.from(stdout);
+    return opened ?? (this.env === null ? undefined : await withGpg(message, this.env));
   }
 
   async #withFiles(binaryMessage: Uint8Array): Promise<Buffer> {
@@ -56,4 +57,31 @@ export class HolderKeys {
     });
     return Buffer.from(data);
   }
+}
+
+async function withGpg(input: Uint8Array, variables: NodeJS.ProcessEnv): Promise<Buffer | undefined> {
+  const env = { ...variables, GPG_TTY: variables['GPG_TTY'] || (await terminalName()) };
+  const options = {
+    input,
+    env,
+    extendEnv: false,
+    reject: false,
+    stripFinalNewline: false,
+    encoding: 'buffer',
+  } as const;
+  const { failed, stdout, stderr } = await execa('gpg', ['--status-fd=2', '--decrypt'], options);
+  if (!failed) return Buffer.from(stdout);
+  const [, complaint = '', code] = KEY_FAILED.exec(Buffer.from(stderr ?? []).toString()) ?? [];
+  if (code === undefined || Number(code) % ERROR_CODES === NO_SECRET_KEY) return undefined;
+  throw new QuorateError(
+    'QRT-PRIVATE-KEY',
+    `gpg has the private key, but cannot use it: ${visible(complaint)}`,
+    'Run the command in a terminal, where gpg can ask for the passphrase, and insert the smart card if it has the key.',
+  );
+}
+
+/** gpg cannot find the terminal for its passphrase prompt by itself, because its standard input is the message. */
+async function terminalName(): Promise<string | undefined> {
+  const { failed, stdout } = await execa('sh', ['-c', 'tty <&2'], { stderr: 'inherit', reject: false });
+  return failed ? undefined : stdout;
 }

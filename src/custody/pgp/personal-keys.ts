@@ -74,7 +74,10 @@ export async function readPersonalKey(file: string): Promise<PersonalKey> {
     throw unusable('is not an armored private PGP key');
   });
   if (key.isDecrypted()) return { fingerprint: key.getFingerprint(), private: armoredKey };
-  throw unusable('has a passphrase', 'Export the shares with `quorate keys export`, and decrypt yours with gpg.');
+  throw unusable(
+    'has a passphrase',
+    'Import it with `gpg --import`, and leave out --key: gpg then asks for the passphrase.',
+  );
 }
 
 function fileOf(env: Variables, fingerprint: string): string {

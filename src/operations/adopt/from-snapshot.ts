@@ -24,6 +24,7 @@ import {
   type SnapshotManifest,
   sealKeyOf,
 } from '../../schema/index.js';
+import { withShamirSeal } from '../../snapshots/index.js';
 import { newOperationId, who } from '../../state/index.js';
 import { takeOver } from '../failover/take-over.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
@@ -68,9 +69,10 @@ type Ask = (wanted: WantedShares) => Promise<GivenShares>;
  *
  * @param path snapshot that Quorate or `operator raft snapshot save` wrote
  * @param ask asks people for shares, before anything is changed
+ * @param known the shares, if the caller has them. @default they are asked for
  * @throws QuorateError `QRT-ADOPT`, `QRT-SNAPSHOT-BROKEN` or `QRT-WRONG-SHARE`
  */
-export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
+export function adoptJob(path: string, ask: Ask, known: readonly string[] = []): Preparation<Adopted> {
   return async (context): Promise<Job<Adopted>> => {
     const file = await readSnapshotFile(path, context.spec);
     const began = performance.now();
@@ -91,7 +93,7 @@ export function adoptJob(path: string, ask: Ask): Preparation<Adopted> {
     if (isThere) await assertSameFile(context, file);
     const archived = await archivedKeysOf(context.access, file);
     const shares = archived && (await labSharesOf(context.access, archived));
-    const adoption: Adoption = { file, firstNode, archived, given: { shares: shares ?? [] } };
+    const adoption: Adoption = { file, firstNode, archived, given: { shares: shares ?? known } };
     const steps = [
       ...(await askSteps(context, adoption, ask)),
       ...(isThere ? [] : restoreSteps(adoption, context.spec)),
@@ -142,7 +144,7 @@ function restoreSteps(adoption: Adoption, spec: ClusterSpec): JobStep[] {
   return [
     {
       step: { type: 'take-in-snapshot', file: basename(file.path), environment: spec.environment },
-      reason: `it is intact and ends at index ${file.index}`,
+      reason: `it is intact and ends at index ${file.index}${file.record ? '; with its recovery record, it needs no former seal' : ''}`,
       run: async (ctx) => void (await copyOf(ctx, adoption)),
     },
     {
@@ -208,7 +210,7 @@ async function rejected(
     await (await access.platform.agent(firstNode)).wipe();
     await access.snapshots.remove(copy.id);
   }
-  const kind = file.seal.type === 'shamir' ? 'unseal' : 'recovery';
+  const kind = file.seal.type === 'shamir' && !file.record ? 'unseal' : 'recovery';
   return new QuorateError(
     'QRT-WRONG-SHARE',
     `the ${kind} shares do not open ${basename(file.path)}: one is wrong, was given twice, belongs to another cluster, or is from before or after a rekey`,
@@ -257,6 +259,7 @@ async function takesItselfForRemoved({ access }: RunContext, node: string): Prom
 async function assertSameFile({ access, spec: { environment } }: JobContext, file: SnapshotFile): Promise<void> {
   const earlier = (await access.snapshots.list()).find(({ reason }) => reason.startsWith(FROM_OUTSIDE));
   if (earlier === undefined || earlier.sha256 === file.sha256) return;
+  if (file.record && earlier.index === file.index && earlier.term === file.term) return;
   throw new QuorateError(
     'QRT-ADOPT',
     `${environment} already has the data of another snapshot, ${earlier.reason.slice(FROM_OUTSIDE.length)}`,
@@ -317,9 +320,9 @@ const FROM_OUTSIDE = 'brought from outside: ';
  * the copy has a unique placeholder for it.
  */
 async function copyOf({ access, spec }: RunContext, adoption: Adoption): Promise<SnapshotManifest> {
-  const { path, seal } = adoption.file;
+  const { path, seal, record } = adoption.file;
   const cluster_id = newOperationId('outside');
-  adoption.copy ??= await access.snapshots.keep(createReadStream(path), {
+  adoption.copy ??= await access.snapshots.keep(record ? await withShamirSeal(path, record) : createReadStream(path), {
     cluster_id,
     engine: spec.engine,
     seal: sealKeyOf(seal.type === 'shamir' ? { type: seal.type } : runtimeConfigurationOf(spec).seal, cluster_id),

@@ -8,6 +8,7 @@ import {
   isOwnTransit,
   peerSealState,
   QuorateError,
+  type RecoveryRecord,
   type SnapshotManifest,
   snapshotManifest,
   writtenByNewer,
@@ -24,6 +25,8 @@ export interface SnapshotFile extends ArchiveInfo {
   readonly peers: PeerSealOrigin | null;
   /** The manifest next to the file, if Quorate took the snapshot and the manifest was kept. */
   readonly manifest: SnapshotManifest | null;
+  /** If the manifest has one, the file is restored with it, and the other fields describe that copy with the Shamir seal. */
+  readonly record?: RecoveryRecord;
 }
 
 /**
@@ -40,11 +43,18 @@ export async function readSnapshotFile(path: string, spec: ClusterSpec): Promise
     );
   }
   const { seal, ...info } = await verifyArchive(createReadStream(path));
+  const sha256 = await sha256Of(path);
+  const manifest = await manifestOf(path, sha256);
+  const record = manifest?.recovery_record;
+  if (manifest && record) {
+    const { generation, shares, threshold } = record;
+    const converted = { shares: generation, seal: { type: 'shamir', shares, threshold }, peers: null, record };
+    return { ...info, ...converted, path, sha256, manifest: { ...manifest, shares: generation } };
+  }
   const peers = seal && (await peerSealIn(path, seal.type));
   if (peers) assertPeerSeal(path, peers, spec);
   if (!seal || !(peers || opens(spec, seal.type))) throw otherSeal(path, seal?.type);
-  const sha256 = await sha256Of(path);
-  return { ...info, seal, path, sha256, peers, manifest: await manifestOf(path, sha256) };
+  return { ...info, seal, path, sha256, peers, manifest };
 }
 
 async function peerSealIn(path: string, type: string): Promise<PeerSealOrigin | null> {

@@ -5,7 +5,7 @@ import { type ClusterSpec, generationOf } from '../../cluster/index.js';
 import { type EntryIn, nameOfKey, SealedStore } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
-import { type SnapshotManifest, visible } from '../../schema/index.js';
+import { needsKeyService, type SnapshotManifest, visible } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument, who } from '../../state/index.js';
 import { manifestOf } from '../adopt/snapshot-file.js';
 import { peerSealShares } from '../keys/peer-seal.js';
@@ -118,7 +118,7 @@ export async function recordClusterCheck(owner: Owner, spec: ClusterSpec): Promi
 export async function recordSnapshotCheck(
   owner: Owner,
   spec: ClusterSpec,
-  { path, seal, fingerprint }: Pick<SealedSnapshot, 'path' | 'seal' | 'fingerprint'>,
+  { path, seal, fingerprint, record: opener }: Pick<SealedSnapshot, 'path' | 'seal' | 'fingerprint' | 'record'>,
 ): Promise<void> {
   const current = await currentShares(owner, spec);
   const manifest = await manifestOf(path, await sha256Of(path));
@@ -127,14 +127,13 @@ export async function recordSnapshotCheck(
     throw new Error('it is a snapshot of another cluster');
   const { entry, peers } = current;
   const isSameSeal = seal === entry.seal && fingerprint === (peers?.record.fingerprint ?? null);
-  if (!isSameSeal && !(manifest.kind === 'escrow' && needsKeyService(entry.seal)))
+  // With a recovery record or in escrow, a snapshot opens as one of the Shamir seal.
+  const isWithoutService =
+    needsKeyService(entry.seal) && (manifest.kind === 'escrow' || manifest.seal.type === entry.seal);
+  if (!isSameSeal && !isWithoutService)
     throw new Error('the cluster has another seal key than this snapshot; check a new one');
-  if (generationOf(entry, manifest) !== entry.generation)
+  const isOfOtherShares = opener && opener.root_key !== manifest.recovery_record?.root_key;
+  if (isOfOtherShares || generationOf(entry, manifest) !== entry.generation)
     throw new Error('the cluster has other shares than this snapshot; check a new one');
   await write(owner.store, checkKey('snapshot', current));
-}
-
-/** Whether snapshots with this type of seal open only with a service's help. */
-export function needsKeyService(seal: string): boolean {
-  return !['shamir', 'peers', 'static'].includes(seal);
 }

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterSpec } from '../../cluster/index.js';
+import { type ClusterSpec, hasRecoveryRecords } from '../../cluster/index.js';
 import { personalKeyFile } from '../../custody/index.js';
 import { type Environment, locationsOf } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
@@ -52,6 +52,7 @@ export async function readRecovery(
     seal: current.entry.seal,
     local: { machines: !hasRemoteMachines, store: !stores[name], state: hasStateFile && !states[name] },
     hasSetUpOptions: name === 'prod' && serviceMachine !== null,
+    hasRecords: hasRecoveryRecords(spec),
     isLabCustody,
     shareSets,
     lacksShares: spec.custody.type !== 'lab' && current.entry.messages.length === 0,

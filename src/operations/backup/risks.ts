@@ -1,5 +1,5 @@
-import { deployCommand } from '../../schema/index.js';
-import { type BackupRecord, needsKeyService } from './records.js';
+import { deployCommand, needsKeyService } from '../../schema/index.js';
+import type { BackupRecord } from './records.js';
 
 /** What decides whether an environment could be recovered. */
 export interface RecoveryInputs {
@@ -9,6 +9,8 @@ export interface RecoveryInputs {
   readonly hasSetUpOptions?: boolean;
   /** Which parts exist only on this workstation. */
   readonly local: { readonly machines: boolean; readonly store: boolean; readonly state: boolean };
+  /** Whether its snapshots get recovery records. @default false */
+  readonly hasRecords?: boolean;
   /** Whether the private key of all shares is in the store. */
   readonly isLabCustody: boolean;
   /** For each kind of share: the holder of each share, and how many shares are needed. */
@@ -163,7 +165,7 @@ function verificationRisk(inputs: RecoveryInputs): Risk | null {
   const message = isDrilled ? 'shares not verified' : 'no backup verified';
   const pull = `\`npx quorate snapshot take ${name} && npx quorate snapshot pull ${name} latest --to DIR\``;
   if (inputs.isLabCustody) return isDrilled ? null : { id, message, fix: `Run \`npx quorate drill restore ${name}\`.` };
-  if (needsKeyService(seal)) {
+  if (needsKeyService(seal) && !inputs.hasRecords) {
     // Where only the machines may use the key, checksums are all that a workstation can verify.
     if (verifiedOnCluster && (isDrilled || pulled)) return null;
     const fix = `Run \`npx quorate drill restore ${name}\`, or without access to the seal's key: ${pull}\nThen a threshold of the holders each run \`npx quorate keys verify ${name}\`.`;

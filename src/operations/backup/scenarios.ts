@@ -1,9 +1,9 @@
-import { needsKeyService } from './records.js';
+import { needsKeyService } from '../../schema/index.js';
 import { isLab, type RecoveryInputs, type Risk } from './risks.js';
 
 /** What would happen if one thing were lost, as far as the store's records show. */
 export interface Scenario {
-  readonly lost: 'workstation' | 'store' | 'servers';
+  readonly lost: 'workstation' | 'store' | 'servers' | 'key';
   /** Whether the recovery depends on something that is missing or not verified. */
   readonly at_risk: boolean;
   readonly outcome: string;
@@ -23,6 +23,7 @@ export function scenariosOf(inputs: RecoveryInputs, risks: readonly Risk[]): rea
     { lost: 'workstation', ...withoutWorkstation(inputs, isOpen) },
     { lost: 'store', ...withoutStore(inputs, isOpen) },
     { lost: 'servers', ...withoutServers(inputs, isOpen) },
+    ...(needsKeyService(inputs.seal) ? [{ lost: 'key', ...withoutKey(inputs) } as const] : []),
   ];
 }
 
@@ -42,13 +43,13 @@ function withoutWorkstation({ local, hasEssentialKey }: RecoveryInputs, isOpen: 
   return isOpen('single-holder') ? atRisk(`${continues}, but if a holder's key is lost, ${nobody}`) : safe(continues);
 }
 
-function withoutStore({ seal, verified, verifiedOnCluster }: RecoveryInputs, isOpen: IsOpen): Outcome {
+function withoutStore({ seal, hasRecords, verified, verifiedOnCluster }: RecoveryInputs, isOpen: IsOpen): Outcome {
   if (isOpen('lab-custody') || isOpen('shares-not-exported')) {
     const then = seal === 'peers' ? ', and a power loss of all nodes can lose the data' : '';
     return atRisk(`the shares are lost with it: nodes keep serving, but no snapshot can be restored${then}`);
   }
-  const key =
-    seal === 'static' ? ' and your copy of the seal key' : needsKeyService(seal) ? ` and the ${seal} key` : '';
+  const ofService = needsKeyService(seal) && !hasRecords ? ` and the ${seal} key` : '';
+  const key = seal === 'static' ? ' and your copy of the seal key' : ofService;
   const restore = `nodes keep serving; holders restore a snapshot into a new cluster with their shares${key}`;
   const check = verified ?? verifiedOnCluster;
   if (isOpen('backup-not-verified') || !check) return atRisk(`${restore} (not verified)`);
@@ -68,4 +69,11 @@ function withoutServers({ copies, pulled, isDrilled }: RecoveryInputs, isOpen: I
   const restore = `deploy new ones and restore ${source}; later writes are lost`;
   if (isOpen('backup-not-verified') && !isDrilled) return atRisk(`${restore} (not verified)`);
   return isOpen('no-snapshot-copy') ? atRisk(restore) : safe(restore);
+}
+
+function withoutKey({ seal, hasRecords, verified }: RecoveryInputs): Outcome {
+  const sealed = `without the ${seal} key no node unseals again`;
+  if (!hasRecords) return atRisk(`${sealed}, and all data and backups are lost, except an escrow snapshot`);
+  const restore = `${sealed}; holders restore a backup under another seal with their kits`;
+  return verified ? safe(`${restore} (verified ${verified.when.slice(0, 10)})`) : atRisk(`${restore} (not verified)`);
 }

@@ -5,17 +5,37 @@ import { basename } from 'node:path';
 import * as z from 'zod';
 import { findKey, findKeyInShares } from '../../custody/index.js';
 import { textOf } from '../../lib/index.js';
-import { hasCode, QuorateError, type SealKey, sealKey, visible } from '../../schema/index.js';
-import { decrypted, opensKeyring, readArchive, type SealedKeys, sealedValue } from '../../snapshots/index.js';
+import {
+  hasCode,
+  needsKeyService,
+  QuorateError,
+  type RecoveryRecord,
+  type SealKey,
+  sealKey,
+  visible,
+} from '../../schema/index.js';
+import {
+  type ArchiveInfo,
+  createRecord,
+  decrypted,
+  opensKeyring,
+  readArchive,
+  type SealedKeys,
+  sealedValue,
+  withRecord,
+} from '../../snapshots/index.js';
 
 const KEEP_RUNNING = 'If the cluster still runs, stop and restart no node until this check passes.';
 const PEER_KEY_ID = /^g(\d+)-([0-9a-f]{16})$/;
 
-/** An intact snapshot whose seal needs no key service. */
+/** An intact snapshot that opens without a key service. */
 export interface SealedSnapshot {
   readonly path: string;
   readonly index: number;
+  readonly info: ArchiveInfo;
+  /** With a recovery record, it opens as one of the Shamir seal. */
   readonly seal: 'shamir' | 'peers' | 'static';
+  readonly record?: RecoveryRecord;
   /** Of the unseal or recovery shares. */
   readonly threshold: number;
   /** Of the peer seal's master key; null with another seal. */
@@ -29,9 +49,14 @@ export interface SealedSnapshot {
  * Verifies a snapshot's checksums, and finds out what opens it.
  *
  * @param sealKeyFile a copy of the store's `working/keys/seal`, or its content, for a static seal
+ * @param record for a seal of a key service. @default none
  * @throws QuorateError `QRT-SNAPSHOT-MISSING`, `QRT-SNAPSHOT-BROKEN`, `QRT-SNAPSHOT-OTHER-SEAL`, `QRT-SECRETS-UNSAVED`
  */
-export async function readSealedSnapshot(path: string, sealKeyFile?: string | Buffer): Promise<SealedSnapshot> {
+export async function readSealedSnapshot(
+  path: string,
+  sealKeyFile?: string | Buffer,
+  record?: RecoveryRecord,
+): Promise<SealedSnapshot> {
   const another = `Specify a file from \`quorate snapshot pull\` or \`bao operator raft snapshot save\`. ${KEEP_RUNNING}`;
   if (!(await stat(path).catch(() => null))?.isFile())
     throw new QuorateError('QRT-SNAPSHOT-MISSING', `there is no file ${path}`, another);
@@ -45,14 +70,25 @@ export async function readSealedSnapshot(path: string, sealKeyFile?: string | Bu
   if (info.unreadable.length > 0) throw incomplete(path, info.unreadable.length);
   const { type, threshold } = info.seal;
   const fingerprint = PEER_KEY_ID.exec(sealedValue(keys.rootKey)?.keyId ?? '')?.[2] ?? null;
-  const found = { path, index: info.index, threshold, fingerprint, keys, staticKeys: [] };
+  const found = { path, index: info.index, info, threshold, fingerprint, keys, staticKeys: [] };
   if (fingerprint !== null) return { ...found, seal: 'peers' };
   if (type === 'shamir') return { ...found, seal: type };
   if (type === 'static') return { ...found, seal: type, staticKeys: await readStaticKeys(path, sealKeyFile) };
+  if (record && needsKeyService(type)) return openedBy({ ...found, seal: 'shamir' }, record);
   throw otherSeal(
     `${basename(path)} is sealed by ${visible(type)}, so its recovery shares cannot be checked without that key service`,
-    'Run `quorate rehearse --snapshot FILE --config SEAL.hcl --shares -` with the seal stanza, or check an escrow snapshot.',
+    'Keep its manifest ID.json next to it, if that has a recovery record. Otherwise run `quorate rehearse --snapshot FILE --config SEAL.hcl --shares -` with the seal stanza, or check an escrow snapshot.',
   );
+}
+
+/** The snapshot as a recovery record opens it, which may be that of another snapshot with the same root key. */
+export function openedBy(snapshot: SealedSnapshot, record: RecoveryRecord): SealedSnapshot {
+  return { ...snapshot, record, threshold: record.threshold, keys: withRecord(snapshot.keys, record) };
+}
+
+/** The recovery record of a snapshot with a peer seal or a static seal. @param given as {@link verifyShares} accepts them */
+export async function recordOf(snapshot: SealedSnapshot, given: readonly string[]): Promise<RecoveryRecord> {
+  return createRecord(snapshot.info, snapshot.keys, (await openAutoSeal(snapshot, given)).plain);
 }
 
 /** How many different shares of each kind were given. All of them are right. */
@@ -76,7 +112,7 @@ export async function verifyShares(snapshot: SealedSnapshot, given: readonly str
     seal === 'shamir'
       ? { isKey: (key: Uint8Array) => opensKeyring(keys, key), shares: given }
       : await openAutoSeal(snapshot, given);
-  const kind = seal === 'shamir' ? 'unseal' : 'recovery';
+  const kind = seal === 'shamir' && !snapshot.record ? 'unseal' : 'recovery';
   const but = seal === 'peers' ? 'the seal shares are right, but ' : '';
   if (shares.length < threshold)
     throw wrongShares(
@@ -95,7 +131,7 @@ export async function verifyShares(snapshot: SealedSnapshot, given: readonly str
   return { shares: shares.length, seal_shares: given.length - shares.length };
 }
 
-/** @returns a test for the recovery key, and the shares that are not seal shares */
+/** @returns what the seal has encrypted, a test for the recovery key, and the shares that are not seal shares */
 async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) {
   const { fingerprint, keys, staticKeys, path } = snapshot;
   const found = fingerprint === null ? undefined : await findKeyInShares(given, fingerprint);
@@ -110,13 +146,15 @@ async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) 
   };
   const [root, recovery] = [sealedValue(keys.rootKey), sealedValue(keys.recoveryKey)];
   const recoveryKey = recovery && decrypted(recovery.content, keyOf(recovery.keyId));
-  if (!root || !recoveryKey || !opensKeyring(keys, keyOf(root.keyId))) {
+  const rootKey = root && decrypted(root.content, keyOf(root.keyId));
+  if (!rootKey || !recoveryKey || !opensKeyring(keys, keyOf(root.keyId))) {
     throw otherSeal(
       `the seal key does not decrypt ${basename(path)}, which needs the key ${visible(root?.keyId ?? 'of its seal')}`,
       found ? 'Check another snapshot.' : "Specify the key file of this snapshot's cluster.",
     );
   }
-  return { isKey: (key: Uint8Array) => recoveryKey.equals(key), shares: found?.others ?? given };
+  const isKey = (key: Uint8Array) => recoveryKey.equals(key);
+  return { plain: { rootKey, recoveryKey }, isKey, shares: found?.others ?? given };
 }
 
 async function readStaticKeys(path: string, file: string | Buffer | undefined): Promise<readonly SealKey[]> {

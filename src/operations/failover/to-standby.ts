@@ -16,6 +16,7 @@ import {
   runtimeConfigurationOf,
   type StoredSnapshot,
   storedSnapshots,
+  type TurnShares,
 } from '../../cluster/index.js';
 import { adoptKeyPair, readKeyPair, reencrypted, SealedStore } from '../../custody/index.js';
 import { type Environment, fetchSnapshot, withCluster, withCopies } from '../../environment/index.js';
@@ -57,7 +58,7 @@ export function failoverJob(
   from: Environment,
   fromSpec: ClusterSpec,
   to: Environment,
-  share: string | null,
+  share: TurnShares,
   options: OriginOptions,
 ): Preparation<FailedOver> {
   return async (context): Promise<Job<FailedOver>> => {

@@ -6,16 +6,19 @@ import {
   confirmedKeys,
   excludesAny,
   givingShares,
+  hasRecoveryRecords,
   isMasterKeyExposed,
   readOpeners,
   recordRotation,
   shareHolders,
+  type TurnShares,
 } from '../../cluster/index.js';
 import { type Recipient, type ShareSet, staticSealKeys } from '../../custody/index.js';
 import type { RekeyApi } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import { type Job, type JobStep, type Preparation, runJob } from '../job/job.js';
 import { leaderWithoutToken, shareGiving, waiting } from './give-shares.js';
+import { assertUnlinked, isRootKeyLinked } from './linked-keys.js';
 import { masterKeyJob, RESEAL, rotateRootJob } from './rotate-root.js';
 import { exposureDuring, interruptedRotation } from './rotation-end.js';
 
@@ -41,13 +44,14 @@ export interface RekeyTurn {
  *
  * @throws QuorateError of {@link rotateRootJob}; `QRT-NOT-REACHED` if a snapshot links the old keys to the new ones
  */
-export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
+export function rekeyJob(share: TurnShares): Preparation<RekeyTurn> {
   return async (context, interrupted) => {
     const { access, spec } = context;
     const plain = await newSharesJob(share)(context, interrupted);
     const entry = await confirmedKeys(access, spec);
     if (plain.steps.length === 0 || entry.kind === 'unseal') return plain;
-    if (!excludesAny(spec.custody, await readOpeners(access.store, entry))) return plain;
+    const excludes = excludesAny(spec.custody, await readOpeners(access.store, entry));
+    if (!excludes && !(await isRootKeyLinked(context, entry.generation))) return plain;
     await assertStaticKeyReplaced(context);
     const after = ({ steps }: Job<unknown>): Job<RekeyTurn> => ({
       steps,
@@ -62,11 +66,12 @@ export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
     if (restart) return after(restart);
     const rotation = await rotateRootJob(share, true)(context, interrupted);
     return {
-      steps: rotation.steps,
+      steps: hasRecoveryRecords(spec) ? withRekeyBegun(rotation.steps) : rotation.steps,
       conclude: async (ctx) => {
         const { rotated } = await rotation.conclude(ctx);
         const exposure = rotated && exposureDuring(rotated, `quorate keys rekey ${spec.environment}`);
         if (exposure) throw exposure;
+        if (rotated) await assertUnlinked(ctx, rotated.snapshot);
         const turn = await runJob(ctx, newSharesJob(share));
         const { pending } = await confirmedKeys(access, spec);
         if (rotated && turn.made && pending) await recordRotation(access, pending.generation);
@@ -74,6 +79,18 @@ export function rekeyJob(share: string | null): Preparation<RekeyTurn> {
       },
     };
   };
+}
+
+/** Begins the rekey before the first of these steps, so that the new root key gets no record for the former shares. */
+function withRekeyBegun([first, ...rest]: readonly JobStep[]): readonly JobStep[] {
+  if (first === undefined) return [];
+  const run: JobStep['run'] = async (ctx) => {
+    const { ceremonies } = await leaderWithoutToken(ctx);
+    const holders = await shareHolders(ctx.spec, ctx.access.working);
+    await begun(ctx, ceremonies.rekey('recovery'), ctx.spec.custody.threshold, holders);
+    await first.run(ctx);
+  };
+  return [{ ...first, run }, ...rest];
 }
 
 /** A deploy refuses to keep that key, but one of an earlier release did not. @throws QuorateError `QRT-THRESHOLD` */
@@ -111,7 +128,7 @@ async function restartUnlessInStep(context: JobContext): Promise<Job<void> | nul
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
-export function newSharesJob(share: string | null): Preparation<RekeyTurn> {
+export function newSharesJob(share: TurnShares): Preparation<RekeyTurn> {
   return async (context, interrupted) => {
     const { access, spec } = context;
     const entry = await confirmedKeys(access, spec);
@@ -124,7 +141,7 @@ export function newSharesJob(share: string | null): Preparation<RekeyTurn> {
     }
     const shares = await availableShares(access, share);
     // Every recipient's key is tried before the engine is asked: shares that nobody can open are worse than none.
-    const holders = await shareHolders(spec, access.working);
+    const holders = await shareHolders(spec, access.working, entry.recipients);
     const { threshold } = spec.custody;
     const names = holders.map(({ name }) => name);
     return shareGiving(

@@ -1,4 +1,4 @@
-import { availableShares, type CeremonyTurn, takeTurn } from '../../cluster/index.js';
+import { availableShares, type CeremonyTurn, type TurnShares, takeTurn } from '../../cluster/index.js';
 import type { Preparation } from '../job/job.js';
 import { leaderWithoutToken, shareGiving } from './give-shares.js';
 
@@ -10,7 +10,7 @@ const ATTEMPT = 'root/attempt';
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
-export function rootTokenJob(share: string | null): Preparation<CeremonyTurn> {
+export function rootTokenJob(share: TurnShares): Preparation<CeremonyTurn> {
   return async (context) => {
     const { leader, ceremonies, caution } = await leaderWithoutToken(context);
     const shares = await availableShares(context.access, share);

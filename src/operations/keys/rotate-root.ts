@@ -16,12 +16,14 @@ import {
   replaceMasterKey,
   shareHolders,
   snapshot,
+  type TurnShares,
 } from '../../cluster/index.js';
 import { masterKey } from '../../custody/index.js';
 import type { EngineClient } from '../../engine/index.js';
 import { deployCommand, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import type { Job, JobStep, Preparation } from '../job/job.js';
 import { leaderWithoutToken, shareGiving, waiting } from './give-shares.js';
+import { noteLinkedRootKey } from './linked-keys.js';
 import { type RotatedKey, rotateKeyJob } from './rotate.js';
 import {
   awaitUpgradeRemoved,
@@ -54,7 +56,7 @@ interface Ceremony {
  * @param hasNewMaster whether {@link masterKeyJob} has just replaced the master key. @default false
  * @throws QuorateError `QRT-ROTATION-REFUSED`, `QRT-NO-REKEY` or `QRT-REKEY-WAITS` before any change; `QRT-WRONG-SHARE`
  */
-export function rotateRootJob(share: string | null, hasNewMaster = false): Preparation<RootTurn> {
+export function rotateRootJob(share: TurnShares, hasNewMaster = false): Preparation<RootTurn> {
   return async (context, interrupted) => {
     const { access, spec } = context;
     const replaced = await interruptedRotation(access.working, interrupted);
@@ -95,6 +97,7 @@ export function rotateRootJob(share: string | null, hasNewMaster = false): Prepa
       reason: 'the engine does not replace its root key atomically',
       run: async (ctx) => {
         await forgetRotation(access.working);
+        await noteLinkedRootKey(ctx);
         before = await snapshot(ctx, 'manual', 'before the root key was rotated');
       },
     };

@@ -6,11 +6,13 @@ import {
   isWeaker,
   readOpeners,
   revokeForGood,
+  snapshot,
+  type TurnShares,
   takeTurn,
 } from '../../cluster/index.js';
 import type { EntryIn } from '../../custody/index.js';
 import type { RekeyApi } from '../../engine/index.js';
-import { hasCode, QuorateError } from '../../schema/index.js';
+import { hasCode, QuorateError, reasonOf } from '../../schema/index.js';
 import type { EnvironmentStore } from '../../state/index.js';
 import type { Preparation } from '../job/job.js';
 import { type Leader, leaderWithoutToken, shareGiving } from './give-shares.js';
@@ -34,7 +36,7 @@ export interface ProofTurn {
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
-export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
+export function verifySharesJob(share: TurnShares): Preparation<ProofTurn> {
   return async (context, interrupted) => {
     const { access, spec } = context;
     const entry = await confirmedKeys(access, spec);
@@ -52,7 +54,7 @@ export function verifySharesJob(share: string | null): Preparation<ProofTurn> {
         ? `${leader} activates the new shares once a quorum of them is verified${caution}`
         : `${leader} generates a root token from a quorum of shares, and the token is revoked at once${caution}`,
       async (ctx) => {
-        if (waiting) return await proveNew(ctx, api, shares);
+        if (waiting) return await withSnapshot(ctx, await proveNew(ctx, api, shares));
         return await proveByToken(ctx, { engine, ceremonies }, entry, shares).catch((error: unknown) => {
           if (entry.pending === null || !hasCode(error, 'QRT-WRONG-SHARE')) throw error;
           throw notInForce(spec.environment, error);
@@ -68,7 +70,7 @@ async function excludesUnsealHolders(store: EnvironmentStore, entry: EntryIn<'co
   return (await readOpeners(store, entry)).some((split) => isWeaker(split, pending));
 }
 
-function withNewRootKey(share: string | null): Preparation<ProofTurn> {
+function withNewRootKey(share: TurnShares): Preparation<ProofTurn> {
   return async (context, interrupted) => {
     const rotation = await rotateRootJob(share)(context, interrupted);
     return {
@@ -81,6 +83,16 @@ function withNewRootKey(share: string | null): Preparation<ProofTurn> {
       },
     };
   };
+}
+
+/** So that the new kits open the newest backup. The shares are in use even if this fails. */
+async function withSnapshot(ctx: StepContext, turn: ProofTurn): Promise<ProofTurn> {
+  if (!turn.proven || ctx.spec.custody.type === 'lab') return turn;
+  await snapshot(ctx, 'manual', 'the first with the new shares').then(
+    ({ id }) => ctx.progress(`${id} is the first snapshot for the new shares`),
+    (error: unknown) => ctx.progress(`no snapshot has the new shares yet: ${reasonOf(error)}`),
+  );
+  return turn;
 }
 
 async function proveNew({ access }: StepContext, api: RekeyApi, shares: readonly string[]): Promise<ProofTurn> {

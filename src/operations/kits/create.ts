@@ -64,10 +64,11 @@ export async function createKits(environment: Environment, spec: ClusterSpec) {
   return { edition, kits: await Promise.all(kits) };
 }
 
-/** It does not end in `.pgp`, a pattern with which scripts find the shares. */
+/** Names sort by time. It does not end in `.pgp`, a pattern with which scripts find the shares. */
 function fileOf({ environment, created, edition, holder }: KitDescription): string {
   const word = /[a-z0-9]{1,20}/.exec(holder.name.toLowerCase())?.[0] ?? 'holder';
-  return `kit-${environment}-${created.slice(0, 10)}-${edition}-${word}-${holder.fingerprint.slice(-8)}.tar.gpg`;
+  const time = `${created.slice(0, 19).replaceAll(':', '')}Z`;
+  return `kit-${environment}-${time}-${edition}-${word}-${holder.fingerprint.slice(-8)}.tar.gpg`;
 }
 
 async function keyOf({ working }: Environment, edition: string, holders: number, threshold: number) {

@@ -1,16 +1,13 @@
 // The part of the store that a restored environment continues with. Only a threshold of kits decrypts it.
-import { createCipheriv, randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { type ClusterSpec, runtimeConfigurationOf } from '../../cluster/index.js';
 import { type EntryIn, FileSigner, SealedStore, sealedEntry } from '../../custody/index.js';
 import type { Environment } from '../../environment/index.js';
 import { credentialsIdOf, masterFingerprints } from '../../schema/index.js';
-import { decrypted } from '../../snapshots/index.js';
+import { decrypted, encrypted } from '../../snapshots/index.js';
 import { decodeJson, isStoreKey } from '../../state/index.js';
 import type { CurrentShares } from '../backup/records.js';
 
-const CIPHER = 'aes-256-gcm';
-const NONCE_BYTES = 12;
 const CREDENTIALS = 'working/keys/seal-credentials-';
 /** The document with the keys of a static seal. */
 export const STATIC_KEYS = 'working/keys/seal';
@@ -60,10 +57,7 @@ export async function writeExtract({ store, signer }: Environment, extract: Stor
 
 /** Base64 of nonce, ciphertext and tag. */
 export function encryptExtract(extract: StoreExtract, key: Uint8Array): string {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, key, nonce);
-  const parts = [nonce, cipher.update(JSON.stringify(extract)), cipher.final(), cipher.getAuthTag()];
-  return Buffer.concat(parts).toString('base64');
+  return encrypted(Buffer.from(JSON.stringify(extract)), key).toString('base64');
 }
 
 /** Undefined with any other key. */

@@ -97,6 +97,6 @@ function noKey(name: string): QuorateError {
   return new QuorateError(
     'QRT-PRIVATE-KEY',
     `no private key on this workstation opens ${name}, or the file is damaged`,
-    'Add --key FILE, or check that `gpg --decrypt` opens it; for a passphrase, gpg needs `export GPG_TTY=$(tty)`. If its holder is elsewhere, leave it out: the command then says what they run.',
+    'Add --key FILE, or check that `gpg --decrypt` opens it. If its holder is elsewhere, leave it out: the command then says what they run.',
   );
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { availableShares, type CeremonyTurn, type JobContext, takeTurn } from '../../cluster/index.js';
+import { availableShares, type CeremonyTurn, type JobContext, type TurnShares, takeTurn } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { QuorateError } from '../../schema/index.js';
 import type { Job, Preparation } from '../job/job.js';
@@ -83,7 +83,7 @@ export type RecoveryTokenTurn = Omit<CeremonyTurn, 'token'> & { readonly made: b
  *
  * @param share the share that a person gave; null where the lab's own key decrypts them
  */
-export function recoveryTokenJob(share: string | null): Preparation<RecoveryTokenTurn> {
+export function recoveryTokenJob(share: TurnShares): Preparation<RecoveryTokenTurn> {
   return async (context) => {
     const recovery = await recoveryUnderWay(context);
     const shares = await availableShares(context.access, share);

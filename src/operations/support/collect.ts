@@ -94,6 +94,7 @@ const PUBLIC_ATTRIBUTES = [
   'autopilot',
   'standby_reads',
   'follower_reads',
+  'recovery_records',
   'max_entry_size',
   'standby_of',
   'allow_unknown_version_pair',

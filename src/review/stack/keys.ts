@@ -2,6 +2,7 @@
 import { nameOfKey } from '../../custody/pgp/index.js';
 import type { quorateCluster, StateOf } from '../../schema/resources/index.js';
 import { field } from '../value/json.js';
+import { mayHaveRecords } from '../verdict/security/recovery-records.js';
 import {
   always,
   DERIVED,
@@ -12,6 +13,7 @@ import {
   listOf,
   type Rows,
   textOf,
+  unprotected,
   weaker,
 } from './row.js';
 
@@ -101,9 +103,15 @@ const threshold: Judge = ({ before, after, resource }) => {
 /** Anybody can put any name into a key, so the finding has its fingerprint. */
 const recipients: Judge = ({ before, after }) => {
   const [had = [], has = []] = [before, after].map((keys) => listOf(keys).map((key) => textOf(key).trim()));
+  const isUpdated = (key: string) =>
+    [had, has].every((keys) => keys.some((one) => nameOfKey(one)?.fingerprint === (nameOfKey(key)?.fingerprint ?? '')));
   const edits = [
-    ...has.filter((key) => !had.includes(key)).map((key) => ({ ...nameOfKey(key), verb: 'added' })),
-    ...had.filter((key) => !has.includes(key)).map((key) => ({ ...nameOfKey(key), verb: 'removed' })),
+    ...has
+      .filter((key) => !had.includes(key))
+      .map((key) => ({ ...nameOfKey(key), verb: isUpdated(key) ? 'updated' : 'added' })),
+    ...had
+      .filter((key) => !has.includes(key) && !isUpdated(key))
+      .map((key) => ({ ...nameOfKey(key), verb: 'removed' })),
   ];
   if (edits.length === 0) return null;
   const summary = `share holders: ${edits.map(({ name = 'an unreadable key', verb }) => `${name} ${verb}`).join(', ')}`;
@@ -112,7 +120,15 @@ const recipients: Judge = ({ before, after }) => {
   return [{ ...effect, summary, detail: `${effect.detail}; fingerprints: ${keys}` }];
 };
 
-export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody'>> = {
+/** `recoveryRecordFindings` judges their beginning, which has other causes too. */
+const recoveryRecords: Judge = ({ after, resource }) => {
+  if (!mayHaveRecords(resource.after)) return null;
+  return [
+    after === true ? { related: ['QRV-HOLDERS-DECRYPT'] } : unprotected('a lost seal key loses all later backups'),
+  ];
+};
+
+export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody' | 'recovery_records'>> = {
   seal: { whole: migration, fields: SEAL },
   former_seal: {
     name: 'seal.after',
@@ -124,6 +140,7 @@ export const KEYS: Rows<Pick<Cluster, 'seal' | 'former_seal' | 'custody'>> = {
     },
     fields: SEAL,
   },
+  recovery_records: { name: 'custody.recoveryRecords', default: false, judge: recoveryRecords },
   custody: {
     whole: ({ before, after }) => {
       const [from, to] = [before, after].map((custody) => textOf(field(custody, 'type')));

@@ -82,6 +82,7 @@ export const CATALOGUE = {
     'approval',
     'Quorate adds an account to a server, or lets the service unseal.',
   ),
+  'QRV-HOLDERS-DECRYPT': rule('security', 'approval', 'Share holders can open backups without the key service.'),
   'QRV-SETTING-WEAKER': rule('security', 'approval', 'A security option of the cluster gets weaker.'),
   'QRV-CODE-CHANGED': rule('security', 'approval', 'Other code runs on the nodes, or with the deploy credentials.'),
   'QRV-DESTINATION-CHANGED': rule('security', 'approval', 'Snapshots or audit logs go to another destination.'),

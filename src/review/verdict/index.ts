@@ -12,6 +12,7 @@ import { type Offline, offlineFindings } from './offline.js';
 import { quorumContext } from './quorum/context.js';
 import { judgeQuorum } from './quorum/verdict.js';
 import { securityFindings } from './security/index.js';
+import { recoveryRecordFindings } from './security/recovery-records.js';
 import { setUpFindings } from './security/set-up.js';
 import type { Surroundings } from './security/surroundings.js';
 import {
@@ -70,6 +71,7 @@ export function judge(evidence: Evidence, masker: Masker): { findings: Finding[]
     ...actionFindings(evidence.actions),
     ...optionFindings(plan, masker),
     ...setUpFindings(plan, masker),
+    ...recoveryRecordFindings(plan, masker),
     ...unjudgedFindings(items, masker),
   ];
   const edits = fleets.map((fleet) => judgeEdits(plan, fleet, drafts, masker));

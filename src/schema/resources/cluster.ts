@@ -95,6 +95,10 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
     description: "The cluster's previous auto-seal; needed to migrate from it, and to restore older snapshots.",
   }),
   custody: required(clusterCustody, { anyLineEnds: true, description: 'Who holds the key shares.' }),
+  recovery_records: optional(z.boolean(), {
+    default: true,
+    description: "Whether a threshold of the people in `custody` can open snapshots without the seal's key service.",
+  }),
   balancer_address: optional(z.string(), { description: 'Address of the balancer, a SAN of every certificate.' }),
   names: optional(z.array(serverName), {
     description: 'Your own names for the cluster; they are SANs of every certificate.',

@@ -7,7 +7,7 @@ import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { tryParseJson } from '../../lib/json.js';
 import { QuorateError, reasonOf } from '../../protocol/index.js';
-import { field, LONGEST_VARINT, varint } from './protobuf.js';
+import { encodeField, encodeVarint, field, LONGEST_VARINT, varint } from './protobuf.js';
 import { KEY_ENTRIES, type SealedKeys } from './sealed-keys.js';
 import { type StoredEngine, VersionedSecrets } from './versioned-secrets.js';
 
@@ -152,10 +152,11 @@ function broken(why: string, cause?: unknown): QuorateError {
 }
 
 /** Name of the shares from a cluster's initialization. Later ones are named by the nonce of their rekey. */
-const FIRST_SHARES = 'initial';
+export const FIRST_SHARES = 'initial';
 
-const SEAL = 'core/seal-config';
-const RECOVERY = 'core/recovery-config';
+/** The entries that describe the seal and its shares. */
+export const SHARE_ENTRIES = { seal: 'core/seal-config', recovery: 'core/recovery-config' } as const;
+const { seal: SEAL, recovery: RECOVERY } = SHARE_ENTRIES;
 
 /** The engine stores these in the clear, because it has to know how many shares it needs. They contain no secret. */
 const document = z.object({
@@ -198,6 +199,12 @@ const LARGEST_ENTRY_BYTES = 64 * 1024;
 const LARGEST_WANTED_BYTES = 1024 * 1024;
 const KEY = 0x0a;
 const VALUE = 0x12;
+
+/** An entry as it is in `state.bin`. */
+export function encodeEntry(key: string, value: Buffer): Buffer {
+  const message = Buffer.concat([encodeField(KEY, Buffer.from(key)), encodeField(VALUE, value)]);
+  return Buffer.concat([encodeVarint(message.length), message]);
+}
 
 /**
  * Finds entries in the `state.bin` of a snapshot while it streams by. Each entry is a length and a protobuf message

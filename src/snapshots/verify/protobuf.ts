@@ -1,4 +1,4 @@
-// Reads protobuf from bytes that may end anywhere, as those of a stream do.
+// The protobuf of snapshots. It is read from bytes that may end anywhere, as those of a stream do.
 
 /** How many bits of a length one byte carries, and the bit that says that another byte follows. */
 const BITS = 7;
@@ -27,4 +27,13 @@ export function varint(bytes: Buffer, at: number): { readonly value: number; rea
     if (byte < MORE) return { value, end: at + index + 1 };
   }
   return { value, end: at + LONGEST_VARINT };
+}
+
+export function encodeField(tag: number, bytes: Buffer): Buffer {
+  return Buffer.concat([Buffer.of(tag), encodeVarint(bytes.length), bytes]);
+}
+
+export function encodeVarint(value: number): Buffer {
+  if (value < MORE) return Buffer.of(value);
+  return Buffer.concat([Buffer.of((value % MORE) + MORE), encodeVarint(Math.floor(value / MORE))]);
 }

@@ -1,6 +1,6 @@
 // Decrypts the keys in a snapshot's storage as an engine does when it unseals (docs/engine-notes.md).
-import { createDecipheriv } from 'node:crypto';
-import { field, varint } from './protobuf.js';
+import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { encodeField, field, varint } from './protobuf.js';
 
 /** Storage entries. The seal encrypts the first two, and the root key the third. */
 export const KEY_ENTRIES = {
@@ -47,6 +47,28 @@ export function decrypted(content: Buffer, key: Uint8Array, associated = ''): Bu
   } catch {
     return undefined;
   }
+}
+
+/** The reverse of {@link decrypted}, with a random nonce. */
+export function encrypted(plain: Uint8Array, key: Uint8Array): Buffer {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce);
+  return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+}
+
+/** The entry of a Shamir seal with this `content`. */
+export function shamirEntry(content: Buffer): Buffer {
+  return Buffer.concat([encodeField(TAGS.ciphertext, content), encodeField(TAGS.keyInfo, Buffer.alloc(0))]);
+}
+
+/** Changes with the root key, the recovery key and the seal's key. */
+export function digestOfKeys({ rootKey, recoveryKey }: SealedKeys): string {
+  const sums = [rootKey, recoveryKey].map((entry) =>
+    createHash('sha256')
+      .update(entry ?? '')
+      .digest('hex'),
+  );
+  return sums.join(':');
 }
 
 /** The keyring's entry begins with the number of a key and the version of its format. */

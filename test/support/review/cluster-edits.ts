@@ -52,8 +52,8 @@ const policy = (path: string, ...capabilities: string[]) => ({
   policies: { app: `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }` },
 });
 const approle = (more = {}) => ({ authMethods: { approle: { type: 'approle', ...more } } });
-const pgp = (count: number, threshold = 2) => ({
-  custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, count), threshold }),
+const pgp = (count: number, threshold = 2, recoveryRecords = true) => ({
+  custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, count), threshold, recoveryRecords }),
 });
 const transit = (more = {}) => ({ seal: Seal.transit({ address: 'https://seal.example', keyName: 'a', ...more }) });
 const certified = (certificate: Certificate) => ({ names: ['vault.example'], certificate });
@@ -94,7 +94,8 @@ export const CLUSTER_EDITS: readonly Case[] = [
   ['seal.credentials_id', transit(), transit({ credentialsId: '2' }), '', ''],
   ['seal.key_id', { seal: Seal.static() }, { seal: Seal.static({ keyId: '2' }) }, '', ''],
   ['seal.wrap', { seal: Seal.peers() }, { seal: Seal.peers({ tpm: true }) }, SEAL, 'MANUAL-UNSEAL'],
-  ['custody', {}, pgp(3), HOLDERS, HOLDERS],
+  ['custody', {}, pgp(3, 2, false), HOLDERS, HOLDERS],
+  ['custody.recoveryRecords', pgp(3, 2, false), pgp(3), 'HOLDERS-DECRYPT', OFF],
   ['custody.shares', {}, { custody: Custody.lab({ shares: 7 }) }, '', HOLDERS],
   ['custody.threshold', pgp(3), pgp(3, 3), HOLDERS, HOLDERS],
   ['custody.recipients', pgp(2), pgp(3), HOLDERS, HOLDERS],

@@ -12,7 +12,7 @@ export async function archiveOf(index = 42, state = 'the state'.repeat(200), mti
 }
 
 /** A tar file with these members. */
-export async function tarOf(members: Readonly<Record<string, string>>, mtime = new Date(0)): Promise<Buffer> {
+export async function tarOf(members: Readonly<Record<string, string | Buffer>>, mtime = new Date(0)): Promise<Buffer> {
   const tar = pack();
   for (const [name, content] of Object.entries(members)) tar.entry({ name, mtime }, content);
   tar.finalize();

@@ -4,9 +4,14 @@ import { keyReminders } from '../../offboard/reminders.js';
 import type { Check } from '../check.js';
 import { BACKUP, type Finding, holder, ok, type Problem } from '../finding.js';
 
-const LABELS = { workstation: 'if computer lost', store: 'if store lost', servers: 'if servers lost' } as const;
+const LABELS = {
+  workstation: 'if computer lost',
+  store: 'if store lost',
+  servers: 'if servers lost',
+  key: 'if seal key lost',
+} as const;
 
-/** What the loss of this workstation, the store or all servers would mean, then each risk with its fix. */
+/** What the loss of this workstation, the store, all servers or the seal key would mean, then each risk with its fix. */
 export const recovery: Check<'store'> = {
   name: 'recovery',
   observes: 'store',

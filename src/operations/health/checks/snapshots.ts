@@ -23,7 +23,12 @@ export const snapshots: Check<'cluster'> = {
 function ofLeader({ spec: { snapshots: schedule, environment }, report, now }: ClusterObservation): Problem[] {
   const state = report.snapshots;
   if (!schedule || !state) return [];
-  return [...late(schedule.every, state, environment, now), ...uncopied(state), ...unsaved(state, environment)];
+  return [
+    ...late(schedule.every, state, environment, now),
+    ...uncopied(state),
+    ...unsaved(state, environment),
+    ...unrecorded(state, environment),
+  ];
 }
 
 function late(every: number, { newest, failure }: SnapshotState, environment: string, now: number): Problem[] {
@@ -54,6 +59,19 @@ function unsaved({ unsaved: count = 0 }: SnapshotState, environment: string): Pr
       subject: CLUSTER,
       message: `only the leader can read the secrets of ${count} key-value engines: they would be lost with its leadership`,
       fix: `Restart no node. \`quorate node step-down ${environment}\` refuses, and lists the engines and the command that saves them.`,
+    },
+  ];
+}
+
+function unrecorded({ record_failure: failure }: SnapshotState, environment: string): Problem[] {
+  if (failure === undefined) return [];
+  return [
+    {
+      code: 'QRT-SNAPSHOT-UNRECORDED',
+      severity: 'warning',
+      subject: BACKUP,
+      message: `the newest snapshot has no recovery record, and may open only with the seal's key: ${failure.reason}`,
+      fix: `Finish or cancel a rekey that has begun, or fix the cause. Then run \`quorate snapshot take ${environment}\`.`,
     },
   ];
 }

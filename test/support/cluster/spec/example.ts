@@ -36,6 +36,7 @@ export function spec(ids: readonly string[], change: Partial<ClusterSpec> = {}):
     settings: clusterSettings.parse({}),
     standby_reads: null,
     follower_reads: null,
+    recovery_records: true,
     engine_options: null,
     max_entry_size: null,
     image_plugins: null,

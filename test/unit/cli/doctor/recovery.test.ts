@@ -159,3 +159,17 @@ test('an adopted cluster, whose shares only the holders have, is reported as hav
   await sealed.apply({ event: 'rekey-proven' });
   expect(await risks()).not.toContain('no-kit');
 });
+
+test.each([
+  [true, /holders restore a backup under another seal with their kits \(not verified\)/],
+  [false, /all data and backups are lost/],
+])('with recovery_records: %s, the loss of a seal key has its own answer', async (recovery_records, outcome) => {
+  const { seal, custody } = exampleSpec([]);
+  const people = { custody: { ...custody, type: 'pgp' as const }, recovery_records };
+  const lostKey = async (type: 'awskms' | 'peers') => {
+    const { recovery } = await project(TEAM, { ...people, seal: { ...seal, type } });
+    return (await recovery())?.scenarios.find(({ lost }) => lost === 'key');
+  };
+  expect(await lostKey('awskms')).toMatchObject({ at_risk: true, outcome: expect.stringMatching(outcome) });
+  expect(await lostKey('peers')).toBeUndefined();
+});

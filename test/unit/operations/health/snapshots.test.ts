@@ -48,3 +48,10 @@ test('secrets that only the leader can read are reported with what to do', async
   expect(await found(hourly, { ...state, unsaved: 0 })).toEqual([]);
   expect(await found(hourly, state)).toMatchObject([{ code: 'QRT-SECRETS-UNSAVED' }]);
 });
+
+test('a snapshot without a recovery record is a warning with the reason', async () => {
+  const record_failure = { at: '2030-01-01T11:59:00Z', reason: 'a rekey is not finished' };
+  expect(await found(hourly, { ...newestAt('2030-01-01T11:59:00Z'), record_failure })).toMatchObject([
+    { code: 'QRT-SNAPSHOT-UNRECORDED', severity: 'warning', message: expect.stringContaining(record_failure.reason) },
+  ]);
+});

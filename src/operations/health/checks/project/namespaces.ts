@@ -19,7 +19,7 @@ export const sandbox: Check<'project'> = {
   async run() {
     try {
       await probeSandbox();
-      return [ok('snapshots can be restored into an isolated copy')];
+      return [ok('the sandbox for drills and rehearsals runs on this host')];
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       const message = `drills and rehearsals cannot run here, and upgrade trials run on a new machine: ${error.message}`;
