@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readPrivateKey, reformatKey } from 'openpgp';
 import { expect } from 'vitest';
 import type { Lab, RunOptions } from './lab.js';
 import { person } from './people.js';
@@ -20,19 +21,33 @@ export class KitHolders {
     return new KitHolders(dir);
   }
 
-  /** Writes a stack of one local node, for which two of these holders are needed. */
-  writeProject({ dir, environment: name }: Lab, engine: string, seal: string, further = ''): void {
+  /** Writes a stack of local nodes, for which two of these holders are needed. */
+  writeProject(
+    { dir, environment: name }: Lab,
+    engine: string,
+    seal: string,
+    further = '',
+    nodes = 1,
+    machines = 'process',
+  ): void {
     const main = `import { App, LocalBackend, TerraformStack } from 'cdktf';
 import { Custody, Engine, HaCluster, Platform, Seal, Snapshots, shareHolders } from 'quorate';
 const app = new App();
 const stack = new TerraformStack(app, '${name}');
 new LocalBackend(stack, { path: '../../../.quorate/${name}/terraform.tfstate' });
 const custody = Custody.pgp({ recipients: shareHolders('holders'), threshold: 2 });
-new HaCluster(stack, 'vault', { engine: ${engine}, seal: ${seal}, platform: Platform.local(), nodes: 1, custody, deletionProtection: false, ${further} });
+new HaCluster(stack, 'vault', { engine: ${engine}, seal: ${seal}, platform: Platform.local({ machines: '${machines}' }), nodes: ${nodes}, custody, deletionProtection: false, ${further} });
 app.synth();`;
     cpSync(join(this.dir, 'public'), join(dir, 'holders'), { recursive: true });
     writeFileSync(join(dir, 'cdktf.json'), '{ "app": "node --import tsx main.ts" }');
     writeFileSync(join(dir, 'main.ts'), main);
+  }
+
+  /** Replaces the holder's public key by an export of the same key that has expired. */
+  async expire(name: string): Promise<void> {
+    const privateKey = await readPrivateKey({ armoredKey: readFileSync(this.key(name), 'utf8') });
+    const { publicKey } = await reformatKey({ privateKey, userIDs: [{ name }], keyExpirationTime: 1 });
+    writeFileSync(join(this.dir, 'public', `${name}.asc`), publicKey);
   }
 
   key(name: string): string {
