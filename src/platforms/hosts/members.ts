@@ -93,7 +93,7 @@ export async function assertConnected(
   for (const one of ended) if (one.status === 'rejected') throw one.reason;
 }
 
-async function hasIp(shell: HostShell, ip: string): Promise<boolean> {
+export async function hasIp(shell: HostShell, ip: string): Promise<boolean> {
   return (await shell.run('list its addresses', `ip -4 -o address show to ${ip}`)).trim() !== '';
 }
 

@@ -43,6 +43,7 @@ import * as programs from '../../../src/operations/set-up/programs.js';
 import { hasService, installService, machineOf, startService } from '../../../src/operations/set-up/service.js';
 import { cleanAndVerify, prepareForAmazon } from '../../../src/platforms/aws/image/amazon-machine.js';
 import { assertSystem } from '../../../src/platforms/aws/image/base-ami.js';
+import { hasIp } from '../../../src/platforms/hosts/members.js';
 import { assertServerCertificate } from '../../../src/platforms/hosts/server-certificate.js';
 import { expiryScript } from '../../../src/platforms/hosts/set-up/backup-expiry.js';
 import { backupServer } from '../../../src/platforms/hosts/set-up/backup-server.js';
@@ -70,14 +71,15 @@ const INTENDED = [
   'SC2046 kill $(jobs -p)',
   'SC2046 setpriv $(stat',
   'SC2046 $([ ! -e /dev/tpmrm0 ]',
-  'SC2046 set -f; exec env $(test',
+  'SC2046 dd if=/dev/zero of=data/disk-check',
   'SC2046 ip address delete $(cat',
   // The output is one word: a date, a number or a processor.
   'SC2046 kept=$(mktemp -d before-quorate-$(date',
   'SC2046 echo $(du -skH',
   "SC2046 echo $(awk '/^RssAnon",
   'SC2046 echo processor $(uname',
-  'SC2046 echo disk $(df',
+  'SC2046 echo space $(df',
+  'SC2046 echo inodes $(df',
   // The parent exists.
   'SC2174 mkdir -p -m 0700 /var/lib/quorate-nodes #',
   // dash and bash have this operator.
@@ -123,6 +125,7 @@ async function settle(...calls: Promise<unknown>[]): Promise<void> {
 async function examineServer(shell: HostShell): Promise<void> {
   const system = new ServerSystem(shell);
   const wrappings = [undefined, { wrap: 'tpm' }, { wrap: 'hsm', lib: PATH, token_label: PATH }];
+  connection.answer = (script) => (script.includes('echo space') ? 'space 2048\n' : '');
   await settle(
     inspectServers(partial({ cwd: '.', note: progress }), [HOST], true),
     ...[[ADDRESS], [IP, '192.0.2.2']].flatMap((addresses) =>
@@ -146,6 +149,7 @@ async function operateNodes(shell: HostShell): Promise<void> {
   await settle(
     ...[node.prepare(IDENTITY), node.provideNft(), node.install([{ path: '/etc/unit', content: PATH }])],
     ...[node.admit([IP]), node.holdClients(true), node.holdClients(false), node.takeRedirects(ADDRESS, ADDRESS)],
+    ...[node.disable(), node.readdress(IP, '192.0.2.2'), hasIp(shell, IP)],
     ...[container.prepare(IDENTITY, IP), container.receive('package.json', SUM)],
     ...[node, container].flatMap((one) => [one.start(), one.mark('id'), one.stop({ power: true }), one.wipe()]),
     ...[node.state(), node.journal(10), node.engineLog(10), node.auditFile('audit.log'), node.reclaimFiles()],

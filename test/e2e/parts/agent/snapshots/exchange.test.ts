@@ -30,7 +30,7 @@ const copyingTo = ({ storage }: Bucket): RuntimeConfiguration => ({
 async function machine(engine: object, location: Bucket) {
   const { node } = fakeNode();
   const asMember = () => ({ ...engine, withToken: () => engine, close: async () => undefined });
-  const there = { ...node, engine: { ...node.engine, asMember } } as unknown as Node;
+  const there = { ...node, engine: { ...node.engine, get: () => engine, asMember } } as unknown as Node;
   there.memory.update({ configuration: copyingTo(location) });
   const routes = agentCommands(there);
   const socket = await serve((request, response) => void dispatch(routes, request, response));
