@@ -71,7 +71,7 @@ const INTENDED = [
   'SC2046 kill $(jobs -p)',
   'SC2046 setpriv $(stat',
   'SC2046 $([ ! -e /dev/tpmrm0 ]',
-  'SC2046 dd if=/dev/zero of=data/disk-check',
+  'SC2046 dd if=/dev/zero of=data/disk-check bs=1M count=1 status=none; tried=$?; : > data/disk-check; test $tried = 0 || exit 1; set -f; exec env $(test',
   'SC2046 ip address delete $(cat',
   // The output is one word: a date, a number or a processor.
   'SC2046 kept=$(mktemp -d before-quorate-$(date',
