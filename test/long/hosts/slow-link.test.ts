@@ -69,7 +69,8 @@ describe.runIf(HAS_RIG)('three servers behind a slow link', { timeout }, () => {
     const [text] = await Promise.all([rented.deploy(servers, 'vault@1.21.3'), cut.then(() => link.cut())]);
 
     expect(text).toMatch(/ broke: resuming\n.*: copy engine\/vault to \S+: [1-9]\d+ of \d+ MB/);
-    expect(text.match(/copy bin\/node, engine\/vault from /g)).toHaveLength(2);
+    // After a quiet while, a line that begins with "still waiting" quotes the latest one.
+    expect(text.match(/^ +machine \S+: copy bin\/node, engine\/vault from /gm)).toHaveLength(2);
     expect((link.uploadedBytes - earlier) / (await rented.compressedBytes())).toSatisfy(
       (ratio) => ratio > 1 && ratio < 1.2,
     );
