@@ -335,9 +335,9 @@ export class AgentClient extends AgentCalls {
   }
 
   /** The leader's recovery record for the sealed keys with this digest, if it has or can create one. */
-  async recoveryRecord(sealed_keys: string, signal: AbortSignal) {
+  async recoveryRecord(sealed_keys: string, signal: AbortSignal, { for_escrow = false } = {}) {
     const request = { method: 'POST', path: '/v1/snapshots/record', timeoutMs: VERIFY_TIMEOUT_MS, signal } as const;
-    return recordReply.parse(await this.call({ ...request, body: { sealed_keys } })).record;
+    return recordReply.parse(await this.call({ ...request, body: { sealed_keys, for_escrow } })).record;
   }
 
   /**

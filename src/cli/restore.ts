@@ -31,7 +31,12 @@ export function restoreCommand(io: CommandIO = processIO): Command {
     const { kit, snapshot } = options;
     if (kit) {
       const { restoreFromKits } = await import('./restore/from-kits.js');
-      return await restoreFromKits(io, name, { ...options, kit, snapshot: snapshot ?? 'latest' });
+      return await restoreFromKits(io, name, {
+        ...options,
+        kit,
+        snapshot: snapshot ?? 'latest',
+        wantsSnapshot: snapshot !== undefined,
+      });
     }
     if (snapshot === undefined)
       self.error("error: required option '--snapshot <id>' not specified", {

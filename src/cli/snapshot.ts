@@ -72,7 +72,7 @@ function escrowCommand(io: CommandIO, input: ShareInput): Command {
   return asDayTwo(io, command, (name: string) => ({
     kind: 'snapshot-escrow',
     prepare: (environment, spec) =>
-      escrowJob(environment, (threshold) =>
+      escrowJob((threshold) =>
         enoughShares(source, { environment, spec }, keptShares({ environment, spec }), threshold),
       ),
     render: (manifest) =>

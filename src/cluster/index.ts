@@ -148,8 +148,10 @@ export { type ClusterSummary, isSick, quorumLost, statusOf, takesPart, votersOf 
 export { virtualIpOf } from './status/virtual-ip.js';
 export { configure, configureAll, shareNamesCertificate } from './steps/configure.js';
 export {
+  activeAddress,
   activeEngine,
   addressOf,
+  agentAt,
   type Convergence,
   type JobContext,
   type StepContext,

@@ -96,13 +96,19 @@ export async function writeStateLocation(projectDir: string, name: string, locat
   await change(projectDir, ({ states }) => ({ states: { ...(states as Members), [name]: withoutDefaults(location) } }));
 }
 
-/** Removes the locations of the stores and states of these names from `cdktf.json`, so that they are local again. */
-export async function forgetLocations(projectDir: string, names: readonly string[]): Promise<void> {
+/** Removes the locations of these stores and states from `cdktf.json`. */
+export async function forgetLocations(
+  projectDir: string,
+  lost: Readonly<Record<'stores' | 'states', readonly string[]>>,
+): Promise<void> {
   const { stores, states } = locationsOf(projectDir);
-  if (!names.some((name) => name in stores || name in states)) return;
-  const others = (all: unknown) =>
+  if (!lost.stores.some((name) => name in stores) && !lost.states.some((name) => name in states)) return;
+  const without = (all: unknown, names: readonly string[]) =>
     Object.fromEntries(Object.entries(all ?? {}).filter(([name]) => !names.includes(name)));
-  await change(projectDir, (quorate) => ({ stores: others(quorate['stores']), states: others(quorate['states']) }));
+  await change(projectDir, (quorate) => ({
+    stores: without(quorate['stores'], lost.stores),
+    states: without(quorate['states'], lost.states),
+  }));
 }
 
 /** Writes to `cdktf.json` which stacks operate an environment that was created under another name. */

@@ -30,7 +30,7 @@ const enrolledMachine = z.object({
   identity: z.string().optional(),
   /** Only for a node on its server's own address: the servers that its packet filter admits as members. */
   members: z.array(z.string()).optional(),
-  /** Only for a machine in a server, until a convergence has ended: the digest of its declaration. */
+  /** Only for a machine in a server, until a convergence has ended: the digest of its declaration, or of its identity. */
   unsaved: z.string().optional(),
 });
 export type EnrolledMachine = z.infer<typeof enrolledMachine>;

@@ -1,10 +1,9 @@
 import type { SetUp } from './platform.js';
 
-/** For a platform that offers no part of the set-up. A deploy could not tell its resources from those that a loss has left. */
+/** For a platform that offers no part of the set-up. */
 export const NO_SET_UP: SetUp = {
   serviceMachine: null,
   backupPlace: null,
   remains: null,
-  canRebuild: false,
   openAccounts: async () => [],
 };

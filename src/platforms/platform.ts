@@ -181,8 +181,6 @@ export interface SetUp {
   readonly backupPlace: ((context: SetUpContext, declared: DeclaredBackups) => BackupPlace) | null;
   /** Without it, a restore from kits asks only the old store and the addresses of the old nodes. */
   readonly remains: ((stack: LostStack) => Remains) | null;
-  /** Whether a deploy can create the environment again although its store and its Terraform state are lost. */
-  readonly canRebuild: boolean;
   /** One task for each account on its machines that has one of these names and can still be used. Changes nothing. */
   openAccounts(context: SetUpContext, names: readonly string[], service?: ServicePlacement): Promise<readonly string[]>;
 }
@@ -286,7 +284,7 @@ export interface Remains {
   findStore(
     recorded: StoreLocation | undefined,
   ): Promise<{ readonly location: string; readonly exists: boolean } | null>;
-  /** The addresses of machines with an old node. @param created the addresses of new nodes, which do not count */
+  /** The addresses or IDs of machines with an old node. @param created the addresses of new nodes, which do not count */
   findNodes(members: readonly string[], created: readonly string[]): Promise<readonly string[]>;
 }
 

@@ -148,7 +148,11 @@ export const recoveryRecord = z.object({
 export type RecoveryRecord = z.infer<typeof recoveryRecord>;
 
 /** `POST /v1/snapshots/record`: the digest of a snapshot's sealed keys. */
-export const recordRequest = z.object({ sealed_keys: z.string() });
+export const recordRequest = z.object({
+  sealed_keys: z.string(),
+  /** Whether it is for an escrow snapshot, which also a stack without recovery records can have. */
+  for_escrow: z.boolean().default(false),
+});
 export const recordReply = z.object({ record: recoveryRecord.optional() });
 
 /** The manifest of a kept snapshot. It is public; the archive itself is encrypted by the engine's barrier. */

@@ -1,4 +1,4 @@
-// The upgrade trial on a new machine: what operator, agent and the trial's unit agree on.
+// An upgrade trial or a drill on a machine: what operator, agent and the trial's unit agree on.
 import * as z from 'zod';
 import { runtimeConfiguration } from './configuration.js';
 import type { MachineLayout } from './machine-paths.js';

@@ -1,13 +1,14 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, type Observation, OpStateStore, readSpec } from '../cluster/index.js';
+import { SealedStore } from '../custody/index.js';
 import { assertCurrentStore, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { deployCommand, QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
 import type { quorateCluster, quorateMember } from '../schema/resources/index.js';
-import { ensureIdentity } from '../state/index.js';
+import { ensureIdentity, isDenied } from '../state/index.js';
 import type { Deployment } from './deployment.js';
 import type { PlanOf } from './framework/index.js';
-import { isUnknown } from './protocol/index.js';
+import { isKnownAs, isUnknown } from './protocol/index.js';
 
 type Members = Pick<ClusterSpec, 'members'>;
 type Context = PlanOf<typeof quorateCluster, Deployment>;
@@ -71,6 +72,20 @@ export async function checkStateHasSlot({ config, provider }: PlanOf<typeof quor
   if (machines.some((one) => run.stored.has(one.id))) return;
   // A node that a recovery has reinstated is not claimed, and is in no state.
   if (machines.some((one) => one.id === id && one.claimed)) throw lostMachines(name, lost);
+}
+
+/** The ID of the cluster that already runs on exactly the planned machines, if the state does not have it. */
+export async function runningClusterId({ prior, config, provider }: Context): Promise<string | undefined> {
+  if (prior !== null || config.standby_of !== null || !isKnownAs<Members['members']>(config.members)) return undefined;
+  if (typeof config.environment !== 'string' || typeof config.name !== 'string') return undefined;
+  const { store } = provider.environment(config.environment);
+  const established = (await new OpStateStore(store).read()).established ?? [];
+  const planned = idsOf({ members: config.members });
+  if (planned.length !== established.length || !planned.every((id) => established.includes(id))) return undefined;
+  const entry = await new SealedStore(store, config.name).read().catch((error: unknown) => {
+    if (!isDenied(error)) throw error;
+  });
+  return entry?.state === 'confirmed' ? entry.cluster_id : undefined;
 }
 
 function lostMachines(environment: string, ids: readonly string[]): QuorateError {

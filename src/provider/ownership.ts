@@ -2,7 +2,7 @@
 import { membersOf, readSpec } from '../cluster/index.js';
 import { assertNoOldAgents, assertNotOlder, assertOwnStore, type Environment } from '../environment/index.js';
 import { hasRecordOf, isRemote } from '../platforms/index.js';
-import { QuorateError } from '../schema/index.js';
+import { QuorateError, runOptions } from '../schema/index.js';
 import {
   quorateCluster,
   quorateGeneration,
@@ -61,6 +61,7 @@ async function checkStored(environment: Environment, object: Guarded<Deployment>
   const { name, store } = environment;
   const identity = await object.provider.identity(name);
   if (identity && mark !== null && mark !== identity.id) throw namesake(environment, mark, identity.id);
+  if (call === 'read' && (await isFromBeforeRestore(environment))) return 'forget';
   const id = String(prior?.['id']);
   if (RECORDED.includes(type)) {
     const isLocal = type === quorateMember.type && !(await isRemote(environment));
@@ -74,6 +75,12 @@ async function checkStored(environment: Environment, object: Guarded<Deployment>
     (mark !== null && !identity && !(await readSpec(store)) && !(await isRemote(environment)));
   if (isMissing) throw missingStore(environment, "Terraform's state has its resources");
   return 'keep';
+}
+
+/** Until the first deploy of a restore from kits has recorded anything, the state has only objects of the lost store. */
+async function isFromBeforeRestore(environment: Environment): Promise<boolean> {
+  if (runOptions(process.env).restoring !== environment.name) return false;
+  return !(await readSpec(environment.store)) && !(await isRemote(environment));
 }
 
 /** The state has a machine that the store has not: the one whose members all run is the current one. */

@@ -13,7 +13,7 @@ import {
 } from '../cluster/index.js';
 import { operatorIdentityFor } from '../custody/index.js';
 import { additionsOf, type EngineClient } from '../engine/index.js';
-import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
+import type { EngineBinary, Environment } from '../environment/index.js';
 import { runtimeDirectory } from '../lib/index.js';
 import type { IsolationReport } from '../protocol/sandbox/network.js';
 import {
@@ -26,16 +26,9 @@ import {
   SHARED_MEMORY,
   type SnapshotManifest,
 } from '../schema/index.js';
-import {
-  assertUsable,
-  type CopySeal,
-  deniedToOperator,
-  sealAccess,
-  sealEndpoints,
-  settingsOf,
-} from './cluster-seal.js';
+import { deniedToOperator, sealAccess, sealEndpoints, settingsOf } from './cluster-seal.js';
 import type { Enclosure } from './enclosure.js';
-import { assertLinux, Isolation, removeAll, type SandboxPaths } from './isolation.js';
+import { Isolation, removeAll, type SandboxPaths } from './isolation.js';
 import { stopLeftoverNetwork } from './network/network.js';
 import { NotServing, Sandbox, type SandboxSettings } from './sandbox.js';
 
@@ -47,8 +40,7 @@ export interface CopyRequest {
   readonly manifest: SnapshotManifest;
   /** For a Shamir seal: the shares that were valid when the snapshot was taken. */
   readonly shares: readonly string[];
-  /** @default that of the stack's image */
-  readonly engine?: EngineBinary;
+  readonly engine: EngineBinary;
   /** Where it runs; the copy closes its enclosure. @default on the local host */
   readonly host?: CopyHost;
 }
@@ -56,7 +48,7 @@ export interface CopyRequest {
 /** An open enclosure, and how an engine in it uses the cluster's seal. */
 export interface CopyHost {
   readonly enclosure: Enclosure;
-  readonly settings: (engine: EngineBinary, state?: CopySeal) => SandboxSettings;
+  readonly settings: (engine: EngineBinary) => SandboxSettings;
   /** The error for an empty engine that does not serve, if its access to the seal key is the likely cause. */
   readonly denied: (cause: NotServing) => QuorateError | null;
 }
@@ -66,7 +58,6 @@ export class ClusterCopy {
   private constructor(
     private readonly environment: Environment,
     private readonly sandbox: Sandbox<Enclosure>,
-    private engine: EngineBinary,
     private readonly settings: CopyHost['settings'],
   ) {}
 
@@ -79,28 +70,23 @@ export class ClusterCopy {
   static async restore(
     ctx: StepContext,
     environment: Environment,
-    { manifest, shares, ...request }: CopyRequest,
+    { manifest, shares, engine, host }: CopyRequest,
     onInitialized: () => void = () => undefined,
   ): Promise<ClusterCopy> {
     const { access, spec, signal, progress } = ctx;
     const { seal } = runtimeConfigurationOf(spec);
-    if (!request.host) {
-      assertLinux();
-      assertUsable(seal);
-    }
     await ensureLocal(access, manifest);
     // The archive is verified while the engine starts, which is mostly waiting.
     const verified = environment.snapshots.verify(manifest);
     verified.catch(() => undefined);
-    const engine = request.engine ?? (await engineBinary(environment, spec));
     const members = (await (await environment.platformClient()).machines()).filter(({ role }) => role === 'member');
     const {
       enclosure: isolation,
       settings: sealSettings,
       denied,
-    } = request.host ?? (await openLocally(environment, seal, manifest, engine));
-    const settings: CopyHost['settings'] = (binary, state) => ({
-      ...sealSettings(binary, state),
+    } = host ?? (await openLocally(environment, seal, manifest, engine));
+    const settings: CopyHost['settings'] = (binary) => ({
+      ...sealSettings(binary),
       listener: listenerLimits(spec),
     });
     try {
@@ -119,7 +105,7 @@ export class ClusterCopy {
       onInitialized();
       const force = manifest.seal.type === 'shamir';
       await sandbox.restore(() => upload(ctx, manifest, { engine: root, agent: null, force }));
-      const copy = new ClusterCopy(environment, sandbox, engine, settings);
+      const copy = new ClusterCopy(environment, sandbox, settings);
       // Until it restarts, the engine expects the shares that it was initialized with.
       if (force || !(await sandbox.serves())) await copy.restartWith(engine, shares);
       return copy;
@@ -135,20 +121,7 @@ export class ClusterCopy {
 
   /** Continues with another binary on the same data. */
   async restartWith(engine: EngineBinary, shares: readonly string[]): Promise<void> {
-    this.engine = engine;
     await this.sandbox.restart(engine, this.settings(engine), shares);
-  }
-
-  /**
-   * Migrates the copy from its auto-seal to Shamir. To verify that the recovery shares are now unseal shares, they
-   * unseal it once more without the former seal.
-   *
-   * @throws QuorateError `QRT-WRONG-SHARE`
-   */
-  async moveToShamir(shares: readonly string[]): Promise<void> {
-    const { sandbox, engine } = this;
-    await sandbox.restart(engine, this.settings(engine, 'leaving'), shares, true);
-    await sandbox.restart(engine, this.settings(engine, 'left'), shares);
   }
 
   /** Runs `use` with a client that is logged in with this role of the restored data. */
@@ -211,7 +184,7 @@ async function openLocally(
   const paths = await emptyPaths(environment);
   try {
     const given = await sealAccess(environment, seal, manifest, paths.keys);
-    const settings: CopyHost['settings'] = ({ plugins }, state) => settingsOf(seal, given, plugins, state);
+    const settings: CopyHost['settings'] = ({ plugins }) => settingsOf(seal, given, plugins);
     for (const path of [paths.dir, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
     const enclosure = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
     return { enclosure, settings, denied: (cause) => deniedToOperator(seal, cause) };
@@ -225,7 +198,7 @@ async function openLocally(
 async function emptyPaths(environment: Environment): Promise<SandboxPaths & { readonly keys: string }> {
   const [dir, sockets] = [join(environment.paths.home, 'drill'), await drillSockets(environment)];
   const keys = join(SHARED_MEMORY, `quorate-${basename(sockets)}`);
-  const leftovers = [dir, environment.snapshots.escrowDraft, sockets, keys];
+  const leftovers = [dir, sockets, keys];
   await stopLeftoverNetwork(sockets);
   await removeAll(leftovers);
   return { dir, sockets, keys, leftovers };

@@ -28,9 +28,6 @@ import { PLUGINS } from './isolation.js';
 import type { Opening } from './network/network.js';
 import type { NotServing, SandboxSettings } from './sandbox.js';
 
-/** Whether the copy has the cluster's seal, is migrating from it to Shamir, or has done so. */
-export type CopySeal = 'original' | 'leaving' | 'left';
-
 /** What a seal needs in addition to its configuration. */
 export interface SealAccess extends Pick<SandboxSettings, 'keys' | 'variables'> {
   readonly secrets: Pick<SealSecrets, 'token' | 'keys' | 'peers'> & { readonly credentials?: string | undefined };
@@ -51,7 +48,7 @@ export function assertUsable(seal: SealConfiguration): void {
   throw new QuorateError(
     'QRT-FENCE',
     `the sandbox cannot use the ${seal.type} key: only the machines have access to it`,
-    'The sandbox supports every seal except pkcs11, and awskms only with a credentialsId, or a credentialsFile that also exists on this host. Restore the snapshot in a separate account whose network reaches only the key service.',
+    'The sandbox supports every seal except pkcs11. A credentialsFile also has to exist on this host. To check a backup without the key, run `quorate restore ENV --kit FILES --plan`.',
   );
 }
 
@@ -178,17 +175,16 @@ export function settingsOf(
   seal: SealConfiguration,
   { secrets, serverCa = '', keys, variables }: SealAccess,
   plugins: readonly ImagePlugin[],
-  state: CopySeal = 'original',
   pluginsAt: string = PLUGINS,
 ): SandboxSettings {
   const paths = { serverCa: '/copy/server-ca.pem', sealCa: '/copy/seal-ca.pem' };
   const credentials = { text: secrets.credentials, file: '/copy/credentials' };
   const inside =
     'credentials_file' in seal && seal.credentials_file ? { ...seal, credentials_file: credentials.file } : seal;
-  const stanza = state === 'left' ? '' : sealStanza(inside, { ...secrets, ...paths, credentials }, state === 'leaving');
+  const stanza = sealStanza(inside, { ...secrets, ...paths, credentials });
   const mounted = plugins.map((plugin) => ({ ...plugin, file: join(pluginsAt, basename(plugin.file)) }));
   return {
-    seal: state === 'original' ? seal.type : 'shamir',
+    seal: seal.type,
     hcl: `${pluginStanzas(mounted)}\n${stanza}`,
     files: new Map([
       [paths.serverCa, serverCa],

@@ -1,12 +1,13 @@
 export { ENDED, type Endpoint, endpointIn } from '../protocol/sandbox/network.js';
 export { Baseline, preventsVerdict } from './baseline.js';
 export { byCause, type Evidence, isBreak } from './causes.js';
-export { ClusterCopy, type CopyRequest, drillSockets, sharesForCopy } from './cluster-copy.js';
-export { assertUsable, sealEndpoints, settingsOf } from './cluster-seal.js';
+export { type ClusterCopy, type CopyRequest, drillSockets, sharesForCopy } from './cluster-copy.js';
+export { sealEndpoints, settingsOf } from './cluster-seal.js';
 export { compare } from './comparison.js';
 export { SPACE_FACTOR } from './enclosure.js';
 export { fixForStart, withCli } from './fixes.js';
-export { assertLinux, Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
+export { Isolation, PLUGINS, probeSandbox, temporaryPaths } from './isolation.js';
+export { withCopy } from './placement.js';
 export * from './probes/index.js';
 export { Replay, type ReplaySummary } from './replay/replay.js';
 export { NotServing, type Program, Sandbox, type SandboxSettings, SERVING_MS } from './sandbox.js';

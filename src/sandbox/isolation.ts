@@ -169,7 +169,7 @@ function jailed(dir: string, program: string, { plugins, keys, variables }: Shar
 }
 
 /** @throws QuorateError `QRT-FENCE` */
-export function assertLinux(): void {
+function assertLinux(): void {
   if (process.platform === 'linux') return;
   throw new QuorateError(
     'QRT-FENCE',

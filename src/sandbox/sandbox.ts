@@ -14,7 +14,7 @@ import { type EngineRelease, PORTS, QuorateError, reasonOf } from '../schema/ind
 import type { Enclosure, Shared } from './enclosure.js';
 import type { Isolation } from './isolation.js';
 
-/** How long an engine may take to restore, unseal or migrate. Storage with millions of leases takes many minutes. */
+/** How long an engine may take to restore or unseal. Storage with millions of leases takes many minutes. */
 export const SERVING_MS = 60 * 60_000;
 const CALL_MS = 120_000;
 const CERTIFICATE_MS = 7 * 24 * 3_600_000;
@@ -107,7 +107,7 @@ export class Sandbox<Host extends Enclosure = Isolation> {
       .catch((error: unknown) =>
         Promise.reject(error instanceof EngineError ? new NotServing(endOfOutput(reasonOf(error))) : error),
       );
-    if (kind === 'unseal') await this.#unseal(shares, false);
+    if (kind === 'unseal') await this.#unseal(shares);
     await this.#untilActive(GIVEN_UP);
     return this.engine.withToken(rootToken);
   }
@@ -129,17 +129,16 @@ export class Sandbox<Host extends Enclosure = Isolation> {
    * Starts this binary on the data of the current engine, and waits until it is active.
    *
    * @param shares unseal shares; an auto-seal needs none
-   * @param migrate whether the engine is migrating from the disabled seal in `settings` to Shamir
    * @returns milliseconds from its start until then
    * @throws NotServing, or QuorateError `QRT-WRONG-SHARE`
    */
-  async restart(program: Program, settings: SandboxSettings, shares: readonly string[], migrate = false) {
+  async restart(program: Program, settings: SandboxSettings, shares: readonly string[]) {
     await this.isolation.stop();
     const began = performance.now();
     await this.#start(program, settings);
     if (settings.seal === 'shamir') {
       await this.#until(() => true, GIVEN_UP);
-      await this.#unseal(shares, migrate);
+      await this.#unseal(shares);
     }
     await this.#untilActive(new RegExp(`${GIVEN_UP.source}|${STAYS_SEALED.source}`));
     return Math.round(performance.now() - began);
@@ -190,10 +189,10 @@ export class Sandbox<Host extends Enclosure = Isolation> {
     await this.isolation.start(path, settings, ['server', '-config=/copy/copy.hcl']);
   }
 
-  async #unseal(shares: readonly string[], migrate: boolean): Promise<void> {
+  async #unseal(shares: readonly string[]): Promise<void> {
     const limits = { signal: this.signal, deadlineMs: SERVING_MS };
     for (const key of shares) {
-      const { sealed } = await this.engine.unseal({ key, migrate }, limits).catch(refusedShare);
+      const { sealed } = await this.engine.unseal({ key }, limits).catch(refusedShare);
       if (!sealed) return;
     }
     throw wrongShares();

@@ -1,33 +1,13 @@
 import { dirname } from 'node:path';
-import {
-  type ClusterSpec,
-  ensureLocal,
-  membersOf,
-  runtimeConfigurationOf,
-  type StepContext,
-  type VersionTrial,
-} from '../cluster/index.js';
+import { type ClusterSpec, membersOf, type StepContext, type VersionTrial } from '../cluster/index.js';
 import { isLockedRelease, isUnknownRelease } from '../engine/index.js';
-import { type EngineBinary, type Environment, engineBinary } from '../environment/index.js';
-import { engineRelease, hasCode, minorOf, QuorateError, reasonOf, type SnapshotManifest } from '../schema/index.js';
-import { ClusterCopy, type CopyHost, sharesForCopy } from './cluster-copy.js';
-import { assertUsable, sealEndpoints } from './cluster-seal.js';
-import { probeSandbox } from './isolation.js';
-import { type CurrentImage, newMachines, nullIfUnavailable, openOnMachine } from './machine/host.js';
-import { NotServing } from './sandbox.js';
+import type { Environment } from '../environment/index.js';
+import { engineRelease, hasCode, minorOf, QuorateError, type SnapshotManifest } from '../schema/index.js';
+import { ClusterCopy, sharesForCopy } from './cluster-copy.js';
+import { newMachines } from './machine/candidates.js';
+import type { CurrentImage } from './machine/host.js';
+import { type Attempt, NO_COPY, placed } from './placement.js';
 import { type AuditReader, checkCopy, releaseOf } from './trial-checks.js';
-
-type Context = Parameters<VersionTrial>[1];
-
-/** The engines of a trial, and where it runs. */
-interface Setting {
-  readonly next: EngineBinary;
-  readonly current: EngineBinary | null;
-  readonly host?: CopyHost;
-}
-
-/** Restores the copy in a setting and checks it. @param onInitialized called once an empty engine has used the seal */
-type Attempt = (setting: Setting, onInitialized?: () => void) => Promise<void>;
 
 /**
  * The trial that a deploy runs before another minor release, or an unknown one, joins: the checks of `quorate rehearse`, first with the current
@@ -39,7 +19,7 @@ export function versionTrial(environment: Environment, auditLog: AuditReader): V
     let wasRestored = false;
     try {
       const shares = await sharesForCopy(ctx, manifest);
-      const attempt: Attempt = async (setting, onInitialized) => {
+      const attempt: Attempt<void> = async (setting, onInitialized) => {
         const { next, current, host } = setting;
         if (!current && needsCopy(environment, spec, ctx.from)) throw noCurrentEngine();
         const request = { manifest, shares, engine: current ?? next, ...(host && { host }) };
@@ -48,8 +28,8 @@ export function versionTrial(environment: Environment, auditLog: AuditReader): V
         await checkCopy(copy, { ...setting, shares, auditLog }, ctx).finally(() => copy.close());
       };
       const image = await currentImage(ctx, manifest);
-      const obstacle = await tryLocally(environment, ctx, image, attempt);
-      if (obstacle) await tryOnMachine(environment, ctx, { manifest, image, obstacle }, attempt);
+      const machines = () => newMachines(ctx);
+      await placed(ctx, environment, { subject: 'the trial', manifest, image, machines }, attempt);
     } catch (cause) {
       if (wasRestored || !hasCode(cause, ...NO_COPY)) throw cause;
       if (needsCopy(environment, spec, ctx.from)) throw notTried(spec, cause);
@@ -61,62 +41,6 @@ export function versionTrial(environment: Environment, auditLog: AuditReader): V
   };
 }
 
-/** @returns why the local host cannot run the trial; null when it has passed */
-async function tryLocally(environment: Environment, { spec }: Context, image: CurrentImage | null, attempt: Attempt) {
-  const { seal } = runtimeConfigurationOf(spec);
-  let hasUsedSeal = false;
-  try {
-    assertUsable(seal);
-    // First, so that no engine is downloaded in vain.
-    await probeSandbox();
-    const next = await engineBinary(environment, spec);
-    const current = image && (await engineBinary(environment, spec, image).catch(nullIfUnavailable));
-    await attempt({ next, current }, () => {
-      hasUsedSeal = true;
-    });
-    return null;
-  } catch (error) {
-    if (hasUsedSeal) throw error;
-    // Often only the machines have a route to the key service.
-    const lacksRoute = error instanceof NotServing && sealEndpoints(seal).length > 0;
-    if (lacksRoute || hasCode(error, ...NO_COPY)) return error as QuorateError;
-    throw error;
-  }
-}
-
-/** Runs the trial on the first new machine that can isolate a copy. A machine that should and cannot holds the deploy. */
-async function tryOnMachine(
-  environment: Environment,
-  ctx: Context,
-  { obstacle, ...copy }: { manifest: SnapshotManifest; image: CurrentImage | null; obstacle: QuorateError },
-  attempt: Attempt,
-): Promise<void> {
-  const failures: unknown[] = [];
-  await ensureLocal(ctx.access, copy.manifest);
-  for (const machine of await newMachines(ctx)) {
-    const announce = () =>
-      ctx.progress(`the trial runs on ${machine}, because it cannot run here (${obstacle.message})`);
-    const host = await openOnMachine(ctx, environment, { machine, ...copy }, announce).catch((error: unknown) => {
-      ctx.signal.throwIfAborted();
-      if (!hasCode(error, 'QRT-FENCE')) ctx.progress(reasonOf(error));
-      failures.push(error);
-    });
-    if (!host && hasCode(failures[0], 'QRT-FENCE')) break;
-    if (!host) continue;
-    try {
-      return await attempt({ ...host, host });
-    } catch (error) {
-      throw host.enclosure.failure ?? error;
-    } finally {
-      await host.enclosure.close();
-    }
-  }
-  const [first = obstacle] = failures;
-  if (first === obstacle || !hasCode(first, 'QRT-FENCE')) throw first;
-  if (first.message === obstacle.message) throw obstacle;
-  throw new QuorateError(obstacle.code, `${obstacle.message}; and ${first.message}`, obstacle.fix, { cause: first });
-}
-
 /** The engine that took the snapshot, and the image of the old machines; null for an engine that Quorate cannot run. */
 async function currentImage({ access, spec }: StepContext, { engine }: SnapshotManifest): Promise<CurrentImage | null> {
   const release = engineRelease.safeParse(engine).data;
@@ -125,9 +49,6 @@ async function currentImage({ access, spec }: StepContext, { engine }: SnapshotM
   const old = (await access.platform.machines()).find(({ image }) => !wanted.includes(image));
   return { digest: old?.image ?? '', release };
 }
-
-/** No sandbox, no way to unseal a copy, or no binary of the engine for this host. */
-const NO_COPY = ['QRT-FENCE', 'QRT-SHARE-NEEDED', 'QRT-PLATFORM', 'QRT-ENGINE-UNKNOWN'] as const;
 
 /**
  * Whether a person has to allow the version where no copy is possible. A patch release must not wait for that, nor a

@@ -70,11 +70,11 @@ export class SnapshotDir {
     const newest = (await this.list())
       .filter(({ id, taken }) => !names.has(`${id}${REPLICA}`) && !isInFuture(taken, Date.now()))
       .find((one) => isOrdinary(one) && one.cluster_id === origin.cluster_id && one.taken > begun);
-    const draft = isOrdinary(origin) ? this.draft() : this.escrowDraft;
+    const draft = this.draft();
     try {
       const { index, term, shares, size, sha256, unreadable, sealedKeys } = await receive(archive, draft, seen);
       await assertWritten(draft, sha256);
-      // The copy of the cluster that an escrow snapshot is taken from counts its log entries by itself.
+      // An escrow snapshot has the index of its source, which may no longer be the newest.
       if (isOrdinary(origin)) assertForward(newest, index);
       const { id, taken } = await this.claim(draft, index);
       const record = needsKeyService(origin.seal.type) ? await recordFor?.(sealedKeys) : undefined;
@@ -245,14 +245,6 @@ export class SnapshotDir {
     await rm(this.markOf(id), { force: true });
     await rm(this.replicaMarkOf(id), { force: true });
     await rm(this.holdOf(id), { force: true });
-  }
-
-  /**
-   * Where an escrow snapshot is written before it is whole. Always the same path, so that the next run, or whoever
-   * outlives this one, can delete what a killed run has left: nobody may have such an archive without knowing of it.
-   */
-  get escrowDraft(): string {
-    return join(this.dir, '.draft-escrow');
   }
 
   /** Path of a snapshot's archive. */

@@ -13,6 +13,13 @@ export { isOrdinary, retained, superfluous } from './retention.js';
 export { withShamirSeal } from './to-shamir.js';
 export { type ArchiveInfo, type EntryListener, readArchive, verifyArchive } from './verify/archive.js';
 export { assertFits } from './verify/compatibility.js';
-export { decrypted, encrypted, opensKeyring, type SealedKeys, sealedValue } from './verify/sealed-keys.js';
+export {
+  decrypted,
+  digestOfKeys,
+  encrypted,
+  opensKeyring,
+  type SealedKeys,
+  sealedValue,
+} from './verify/sealed-keys.js';
 export { DAMAGE_CODES } from './verify/stored.js';
 export { type StoredEngine, VersionedSecrets } from './verify/versioned-secrets.js';

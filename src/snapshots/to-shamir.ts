@@ -10,7 +10,7 @@ import type { RecoveryRecord } from '../protocol/index.js';
 import { withRecord } from './recovery-record.js';
 import { BATCH_BYTES, encodeEntry, FIRST_SHARES, readArchive, SHARE_ENTRIES } from './verify/archive.js';
 import { encodeVarint } from './verify/protobuf.js';
-import { KEY_ENTRIES } from './verify/sealed-keys.js';
+import { encrypted, KEY_ENTRIES, shamirEntry } from './verify/sealed-keys.js';
 
 const STATE = 'state.bin';
 /** Entries that describe the auto-seal, and the unseal key from before a migration to it. */
@@ -25,12 +25,12 @@ interface Splice {
 }
 
 /**
- * A copy of a snapshot file that the record's shares unseal. Its checksums are not sealed, so its restore has to be
- * forced. The file is read twice, and not changed.
+ * A copy of a snapshot file that the record's shares unseal. The file is read twice, and not changed.
  *
+ * @param unsealKey what those shares combine to. @default the checksums are not sealed, so a restore has to be forced
  * @throws QuorateError `QRT-SNAPSHOT-BROKEN`
  */
-export async function withShamirSeal(path: string, record: RecoveryRecord): Promise<Readable> {
+export async function withShamirSeal(path: string, record: RecoveryRecord, unsealKey?: Uint8Array): Promise<Readable> {
   const ranges: { key: string; from: number; to: number }[] = [];
   let offset = 0;
   const { meta, bytes, keys } = await readArchive(read(path), (key, size) => {
@@ -51,7 +51,9 @@ export async function withShamirSeal(path: string, record: RecoveryRecord): Prom
   const size = splices.reduce((sum, one) => sum + one.bytes.length - (one.to - one.from), bytes);
   const archive = pack();
   const metadata = JSON.stringify({ ...(meta as object), Size: size });
-  fill(archive, metadata, size, spliced(storageIn(path), splices)).catch((error: Error) => archive.destroy(error));
+  const seal = (sums: string) => (unsealKey ? shamirEntry(encrypted(Buffer.from(sums), unsealKey)) : '');
+  const storage = spliced(storageIn(path), splices);
+  fill(archive, { metadata, size, storage, seal }).catch((error: Error) => archive.destroy(error));
   // Encrypted data gains little from more effort.
   const compress = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: BATCH_BYTES });
   return pipeline(Readable.from(archive), compress, () => undefined);
@@ -63,7 +65,15 @@ function shamirConfiguration({ shares, threshold, generation }: RecoveryRecord):
   return Buffer.from(JSON.stringify(configuration));
 }
 
-async function fill(archive: Pack, metadata: string, size: number, storage: AsyncIterable<Buffer>): Promise<void> {
+interface Content {
+  readonly metadata: string;
+  /** Of the storage, in bytes. */
+  readonly size: number;
+  readonly storage: AsyncIterable<Buffer>;
+  readonly seal: (sums: string) => Buffer | string;
+}
+
+async function fill(archive: Pack, { metadata, size, storage, seal }: Content): Promise<void> {
   const hash = createHash('sha256');
   archive.entry({ name: 'meta.json' }, metadata);
   await pipe(
@@ -75,8 +85,9 @@ async function fill(archive: Pack, metadata: string, size: number, storage: Asyn
     },
     archive.entry({ name: STATE, size }),
   );
-  archive.entry({ name: 'SHA256SUMS' }, `${hexSha256(metadata)}  meta.json\n${hash.digest('hex')}  ${STATE}\n`);
-  archive.entry({ name: 'SHA256SUMS.sealed' }, '');
+  const sums = `${hexSha256(metadata)}  meta.json\n${hash.digest('hex')}  ${STATE}\n`;
+  archive.entry({ name: 'SHA256SUMS' }, sums);
+  archive.entry({ name: 'SHA256SUMS.sealed' }, seal(sums));
   archive.finalize();
 }
 

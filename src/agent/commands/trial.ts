@@ -1,4 +1,4 @@
-// The agent's part of an upgrade trial on its machine. The copy runs in another unit, which has no network.
+// The agent's part of an upgrade trial or a drill on its machine. The copy runs in another unit, which has no network.
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { identityServer } from '../../engine/cloud-identity.js';
 import { proxyFor, throughProxy } from '../../lib/proxy-agent.js';
+import { Serializer } from '../../lib/serialize.js';
 import { waitUntil } from '../../lib/wait-until.js';
 import {
   CREDENTIALS_PORT,
@@ -34,19 +35,25 @@ interface Trial {
   lifeline?: Socket;
 }
 const trials = new WeakMap<Node, Trial>();
+/** Not the node's own queue, so that a copy never delays a change of the member beside it. */
+const changes = new Serializer();
 
 /**
  * Starts an empty trial unit, in place of an earlier one.
  *
  * @throws QuorateError `QRT-FENCE` when this node cannot run a copy, `QRT-TRIAL-MACHINE` when the unit does not start
  */
-export async function startTrial(node: Node, request: TrialRequest): Promise<TrialReply> {
+export function startTrial(node: Node, request: TrialRequest): Promise<TrialReply> {
+  return changes.run(() => start(node, request));
+}
+
+async function start(node: Node, request: TrialRequest): Promise<TrialReply> {
   const { identity, log } = node;
   const cloud = request.identity ? cloudOf(identity) : undefined;
   if (!hasUnits(node)) throw unfit(`${identity.machine_id} is a plain process`);
-  if (node.memory.get().used) throw unfit(`${identity.machine_id} is already part of a cluster`);
   if (request.identity && !cloud) throw unfit(`${identity.machine_id} has no cloud identity for the seal key`);
-  Object.assign(process.env, proxyVariables(request.configuration, identity));
+  // A member has its own configuration.
+  if (!node.memory.get().used) Object.assign(process.env, proxyVariables(request.configuration, identity));
   const openings = request.key_services.map((at, index) => ({ ...at, socket: `seal${index}`, server: relayTo(at) }));
   if (cloud) {
     const server = identityServer(cloud, (reason) => log.warn({ reason }, 'the copy did not get cloud credentials'));
@@ -68,28 +75,32 @@ export async function startTrial(node: Node, request: TrialRequest): Promise<Tri
       START_MS * slownessOf(request.configuration),
     );
   } catch (cause) {
-    await stopTrial(node);
+    await stop(node);
     throw new QuorateError(
       'QRT-TRIAL-MACHINE',
       `the trial's unit does not start on ${identity.machine_id}: ${reasonOf(cause)}`,
-      "The cluster was not changed. Correct what the machine's journal reports, and deploy again.",
+      "The cluster was not changed. Correct what the machine's journal reports, and run the command again.",
     );
   }
-  const cleanUp = async () => (trials.get(node) === trial ? await stopTrial(node) : undefined);
-  trial.lifeline.resume().once('close', () => void node.changes.run(cleanUp).catch(warning(node)));
-  log.info({ openings: openings.length }, 'an upgrade trial has started');
+  const cleanUp = async () => (trials.get(node) === trial ? await stop(node) : undefined);
+  trial.lifeline.resume().once('close', () => void changes.run(cleanUp).catch(warning(node)));
+  log.info({ openings: openings.length }, 'an isolated copy of the cluster has started');
   return { openings: openings.map(({ server, ...opening }) => opening), variables: cloud?.variables ?? {} };
 }
 
 /** Returns when no process and no file of a trial is left on the machine. */
-export async function stopTrial(node: Node): Promise<void> {
+export function stopTrial(node: Node): Promise<void> {
+  return changes.run(() => stop(node));
+}
+
+async function stop(node: Node): Promise<void> {
   forget(node);
   if (hasUnits(node)) await askMachine(layoutOf(node.identity).verbs, 'stop-trial');
 }
 
-/** Deletes the files of a trial that a power loss has interrupted. A node that has joined has none. */
+/** Deletes the files of a trial that a power loss has interrupted. */
 export function removeLeftoverTrial(node: Node): void {
-  if (!node.memory.get().used) void node.changes.run(() => stopTrial(node)).catch(warning(node));
+  stopTrial(node).catch(warning(node));
 }
 
 /** The socket of the running trial that a CONNECT request asks for. */
@@ -135,7 +146,7 @@ function relayTo({ address, port }: TrialRequest['key_services'][number]): Serve
 }
 
 function warning({ log }: Node) {
-  return (error: unknown) => log.warn({ reason: reasonOf(error) }, 'the files of an upgrade trial were not deleted');
+  return (error: unknown) => log.warn({ reason: reasonOf(error) }, 'the files of an isolated copy were not deleted');
 }
 
 function unfit(why: string): QuorateError {

@@ -52,7 +52,7 @@ import { takeKeys } from '../peers/take-keys.js';
 import { prepareTransit, transitToken } from '../seal/transit.js';
 import { exchangedSnapshots } from '../snapshots/exchange.js';
 import { replicate } from '../snapshots/keep-replicating.js';
-import { recordFor } from '../snapshots/records.js';
+import { recordFor, recordForEscrow } from '../snapshots/records.js';
 import { drainSnapshots, servedSnapshots } from '../snapshots/serve.js';
 import type { Route } from './router.js';
 
@@ -153,14 +153,21 @@ function memberCommands(node: Node, change: Change): Route[] {
     { method: 'POST', path: '/v1/outbound', answer: (body) => testOutbound(outboundRequest.parse(body)) },
     { method: 'POST', path: '/v1/bucket/probe', answer: (body) => probeProtection(bucketProbeRequest.parse(body)) },
     { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
-    { method: 'POST', path: '/v1/trial', answer: change((body) => startTrial(node, trialRequest.parse(body))) },
-    { method: 'DELETE', path: '/v1/trial', answer: change(() => stopTrial(node)) },
+    {
+      method: 'POST',
+      path: '/v1/trial',
+      answer: (body) => {
+        refuseWhileDiskHangs(node);
+        return startTrial(node, trialRequest.parse(body));
+      },
+    },
+    { method: 'DELETE', path: '/v1/trial', answer: () => stopTrial(node) },
     {
       method: 'POST',
       path: '/v1/join',
       answer: change(async (body) => {
         const request = joinRequest.parse(body);
-        // Whatever became of the deploy that started a trial, no member has a copy of the cluster.
+        // Whatever became of the deploy that started a trial, no node joins beside its copy.
         await stopTrial(node);
         await join(node, request);
       }),
@@ -232,7 +239,10 @@ function snapshotCommands(node: Node): Route[] {
     {
       method: 'POST',
       path: `${path}/record`,
-      answer: async (body) => ({ record: await recordFor(node, recordRequest.parse(body).sealed_keys) }),
+      answer: async (body) => {
+        const { sealed_keys, for_escrow } = recordRequest.parse(body);
+        return { record: await (for_escrow ? recordForEscrow : recordFor)(node, sealed_keys) };
+      },
     },
     { method: 'POST', path: `${path}/fetch`, answer: (body) => exchanged.fetch(snapshotManifest.parse(body)) },
     {

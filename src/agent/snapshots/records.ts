@@ -32,11 +32,21 @@ export function recordFor(node: Node, sealedKeys: string): Promise<RecoveryRecor
   };
   const find = async () => {
     if (!node.memory.get().configuration?.recovery_records) return report();
-    if (current?.sealedKeys !== sealedKeys) current = await create(node);
-    if (current.sealedKeys !== sealedKeys) return report('the keys changed while it was taken');
-    return report() ?? current.record;
+    const record = await currentRecord(node, sealedKeys);
+    return report() ?? record;
   };
   return creating.run(find).catch((error: unknown) => report(reasonOf(error)));
+}
+
+/** The same for an operator's escrow snapshot, whatever the stack says. @throws Error with the reason */
+export function recordForEscrow(node: Node, sealedKeys: string): Promise<RecoveryRecord> {
+  return creating.run(() => currentRecord(node, sealedKeys));
+}
+
+async function currentRecord(node: Node, sealedKeys: string): Promise<RecoveryRecord> {
+  if (current?.sealedKeys !== sealedKeys) current = await create(node);
+  if (current.sealedKeys !== sealedKeys) throw new Error('the keys changed while it was taken');
+  return current.record;
 }
 
 /** It reads the keys from the engine, so that no caller can have the root key encrypted with a key of their choice. */

@@ -30,7 +30,9 @@ export async function rebuildStore(run: Run, configuration: unknown, nodes: read
   const steps = rebuildSteps(environment, nodes, (wanted) => askForShares(run, spec, wanted));
   run.showPlan(
     steps.map(({ step, reason }) => ({ step: describeStep(step), reason })),
-    [`If a colleague or a backup has the current store of ${name}, use that instead: it keeps the CA and the history.`],
+    [
+      `If a colleague or a backup has the current store of ${name}, use that instead: it keeps the CA and the history. Recovery kits keep the CA too: \`quorate restore ${name} --kit FILES\`.`,
+    ],
   );
   if (options.plan) return;
   if (!options.yes) await confirm(io, name, 'rebuilding the store');
@@ -45,7 +47,7 @@ export async function rebuildStore(run: Run, configuration: unknown, nodes: read
     `\nThe store of ${name} is rebuilt: ${leader} is the leader of ${counted(voters.length, 'voter')}. Next:`,
     `  give ${ca}, with the old and the new CA, to ${trusting}`,
     `  npx quorate certs rollover ${name}            # switches to the new CA; until then no node can be replaced`,
-    `  npx quorate deploy ${name} --rebuild-state    # without the flag if Terraform's state has survived`,
+    `  npx quorate deploy ${name}                    # rebuilds Terraform's state, if that is lost too`,
     `The holders' share files stay valid. \`quorate keys rekey ${name}\` puts new ones into the store.`,
   ];
   io.print(options.json ? JSON.stringify(result, null, 2) : lines.join('\n'));

@@ -14,6 +14,7 @@ const DEPLOY: Phases = [
   planning.importLostObjects,
   planning.planAfterImport,
   planning.stopOnPlanErrors,
+  planning.checkSurvivors,
   planning.findUnfinishedSetUp,
   planning.stopWithoutChanges,
   approval.checkReview,

@@ -8,7 +8,12 @@ import type { StackPlan } from '../../terraform/stack-plan.js';
 
 type Plan = Pick<StackPlan, 'json'>;
 
-const ownCluster = z.object({ custody: quorateCluster.attributes.custody.type, standby_of: z.null() });
+const ownCluster = z.object({
+  custody: quorateCluster.attributes.custody.type,
+  standby_of: z.null(),
+  // It is known if the cluster runs already.
+  cluster_id: z.undefined().optional(),
+});
 
 /** Who gets the shares of the cluster that this plan creates; undefined when it creates none. */
 export function newCustodyOf({ json }: Plan) {

@@ -100,6 +100,15 @@ export const stopOnPlanErrors: Phase = {
   },
 };
 
+export const checkSurvivors: Phase = {
+  title: 'check that a restore from kits deletes nothing that is left of the old cluster',
+  applies: (run) => isUndecided(run) && run.options.run?.restoring !== undefined,
+  async run({ plan }) {
+    const { assertSparesSurvivors } = await import('./survivors.js');
+    assertSparesSurvivors(plan.json);
+  },
+};
+
 export const findUnfinishedSetUp: Phase = {
   title: 'check whether store and state have to move to the operations host',
   applies: (run) => isUndecided(run) && !run.options.isStep && plannedService(run.plan) !== undefined,

@@ -17,11 +17,14 @@ import { type DayTwoOptions, deployed } from '../day-two.js';
 import { endRequest, type KitOptions, openThreshold, writeReplies } from './kit-files.js';
 import { type Approved, Rebuild } from './rebuild.js';
 import { planOf, renderPlan, renderResult } from './render.js';
+import { findOrphan, planAround, rebuildAround } from './running-cluster.js';
 import { assertRestorable, backupsOf, readTarget, type Target } from './target.js';
 
 export interface FromKitsOptions extends KitOptions, DayTwoOptions {
   /** An ID, `latest`, or a file. */
   readonly snapshot: string;
+  /** Whether the user has named it. A cluster that still runs is otherwise left with its data. */
+  readonly wantsSnapshot: boolean;
   readonly lost: readonly string[];
   readonly replyTo?: string;
   readonly backupCredentialsFile?: string;
@@ -50,6 +53,11 @@ export async function restoreFromKits(io: CommandIO, stack: string, options: Fro
   const rebuild = new Rebuild(io, target);
   const interrupted = await readProgress(rebuild.paths);
   const run = { io, options, target, kits, newest, extract };
+  const orphan = interrupted || options.plan || options.wantsSnapshot ? null : await findOrphan(run);
+  if (orphan) {
+    await rebuildAround(run, orphan);
+    return await endRequest(io, name);
+  }
   const approved = await (interrupted && !options.plan ? resume(run, rebuild, interrupted) : review(run, rebuild));
   if (approved) {
     await rebuild.finish(approved);
@@ -93,11 +101,10 @@ async function review(run: Run, rebuild: Rebuild): Promise<Approved | undefined>
       throw error;
     });
     const manifest = await manifestFor(target.cluster.seal.type, stored, chosen);
-    const checking = checkTarget(run, manifest, archive);
-    const notes = options.plan
-      ? await checking.catch((error: unknown) => [`A restore would stop now: ${reasonOf(error)}`])
-      : await checking;
-    const plan = planOf(target, { location: backups.location, listed, manifest, extract, chosen, notes });
+    const foreseen = options.plan
+      ? await foresee(run, manifest, archive)
+      : { notes: await checkTarget(run, manifest, archive) };
+    const plan = planOf(target, { location: backups.location, listed, manifest, extract, chosen, ...foreseen });
     if (options.plan) {
       await recordDrill(run, chosen);
       return void io.print(options.json ? JSON.stringify(plan, null, 2) : renderPlan(plan));
@@ -143,6 +150,16 @@ async function download({ io, options: { snapshot }, newest }: Run, backups: Bac
 /** The newest backup may be forged, and must not keep anybody from finding the others. */
 function noteBackups(io: CommandIO, listed: readonly SnapshotManifest[]): void {
   if (listed.length > 1) io.note(`the backups are: ${listed.map(({ id }) => id).join(', ')}`);
+}
+
+/** What the command would do without `--plan`. Nothing that it finds may fail the test of the kits. */
+async function foresee(run: Run, manifest: SnapshotManifest, archive: string) {
+  try {
+    const orphan = run.options.wantsSnapshot ? null : await findOrphan(run);
+    return orphan ? planAround(run, orphan) : { notes: await checkTarget(run, manifest, archive) };
+  } catch (error) {
+    return { notes: [`A restore would stop now: ${reasonOf(error)}`] };
+  }
 }
 
 /** Returns the evidence that the environment is lost. */

@@ -1,23 +1,21 @@
 // The changes of a restore from kits. Each can be repeated.
 import { createReadStream } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findPeerSeal, writePeerSeal } from '../../cluster/index.js';
-import { keepSealCredentials } from '../../custody/index.js';
-import { type EnvironmentPaths, environmentPaths, forgetLocations, openEnvironment } from '../../environment/index.js';
+import { type EnvironmentPaths, environmentPaths } from '../../environment/index.js';
 import { type CommandIO, ignoreDotQuorate, interruptible } from '../../lib/index.js';
 import { adoptJob } from '../../operations/adopt/from-snapshot.js';
 import { runOperation } from '../../operations/job/run.js';
-import { type StoreExtract, writeExtract } from '../../operations/kits/extract.js';
+import type { StoreExtract } from '../../operations/kits/extract.js';
 import { type Progress, restoreDirectory, STEPS, writeProgress } from '../../operations/kits/progress.js';
 import type { ChosenShares } from '../../operations/kits/verify.js';
 import { takeSnapshotJob } from '../../operations/snapshots/take.js';
-import { onCode, QuorateError, type SnapshotManifest } from '../../schema/index.js';
+import { QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { SnapshotDir } from '../../snapshots/index.js';
-import { configurationStacks } from '../../terraform/configuration-stacks.js';
-import { stackDir } from '../../terraform/synthesis.js';
 import { deployed } from '../day-two.js';
 import { deployAsStep, type StepOptions } from '../deploy/phases.js';
+import { createStore, shareBesideState } from './new-store.js';
 import type { Target } from './target.js';
 
 /** A restore that may begin or continue. Secret. */
@@ -58,8 +56,11 @@ export class Rebuild {
   async finish(approved: Approved): Promise<void> {
     const from = approved.progress;
     const steps = {
-      store: () => this.#createStore(approved),
-      machines: () => this.#deploy({ restoring: this.target.name }),
+      store: () => createStore(this.io, this.target, approved.extract, approved.entry),
+      machines: async () => {
+        await shareBesideState(this.io, this.target);
+        await this.#deploy({ restoring: this.target.name });
+      },
       data: () => this.#restoreData(approved),
       'set-up': () => this.#deploy({ isLast: true }),
     };
@@ -69,23 +70,6 @@ export class Rebuild {
       await steps[next]();
     }
     await rm(this.#dir, { recursive: true });
-  }
-
-  async #createStore({ extract, entry }: Approved): Promise<void> {
-    const { project, name, stack, credentialsId, credentials } = this.target;
-    const aside = `${this.paths.home}.before-restore-${Date.now()}`;
-    await rename(this.paths.home, aside).then(
-      () => this.io.note(`earlier files are now in ${aside}`),
-      onCode(undefined, 'ENOENT'),
-    );
-    const others = configurationStacks(project).flatMap((one) => (one.stateWith === name ? one.name : []));
-    await forgetLocations(project, [name, ...others]);
-    // Terraform would offer to migrate the lost state.
-    for (const one of [stack, ...others])
-      await rm(join(stackDir(project, one), '.terraform', 'terraform.tfstate'), { force: true });
-    const environment = openEnvironment(project, name);
-    await writeExtract(environment, extract, entry);
-    if (credentialsId && credentials) await keepSealCredentials(environment.working, credentialsId, credentials);
   }
 
   async #restoreData({ progress: { manifest }, extract, shares, verified, beforeData }: Approved): Promise<void> {

@@ -13,10 +13,15 @@ interface Findings {
   readonly extract: StoreExtract;
   readonly chosen: ChosenShares;
   readonly notes: readonly string[];
+  /** @default those of a restore to new machines */
+  readonly steps?: readonly { readonly step: string; readonly reason: string }[];
 }
 
 /** What `--plan --json` prints. Nothing in it is secret. */
-export function planOf({ stack, remains }: Target, { location, listed, manifest, extract, chosen, notes }: Findings) {
+export function planOf(
+  { stack, remains }: Target,
+  { location, listed, manifest, extract, chosen, notes, steps }: Findings,
+) {
   return {
     environment: stack,
     kind: 'restore',
@@ -26,7 +31,7 @@ export function planOf({ stack, remains }: Target, { location, listed, manifest,
     verified: chosen.verified !== null,
     keeps_ca: Boolean(extract.server_authorities),
     notes,
-    steps: [
+    steps: steps ?? [
       { step: 'store', reason: 'create a new one from the kits, and remove the lost one from cdktf.json' },
       { step: 'machines', reason: remains?.steps.machines ?? 'create empty nodes' },
       { step: 'data', reason: `restore ${manifest.id}; whatever was written after ${visible(manifest.taken)} is lost` },
@@ -64,22 +69,25 @@ export function renderPlan({
 }
 
 export function renderResult(
-  { stack, project, remains }: Target,
-  {
-    snapshot,
-    preserved,
-    recovery_ms,
-  }: { readonly snapshot: string; readonly preserved: string; readonly recovery_ms: number },
+  target: Target,
+  result: { readonly snapshot: string; readonly preserved: string; readonly recovery_ms: number },
 ): string {
+  const { snapshot, preserved, recovery_ms } = result;
+  const done = `\nrestored ${snapshot} after ${seconds(recovery_ms)}; it stays in ${preserved} until you delete it`;
+  return `${done}\n${nextSteps(target, 'Commit the project, and point the clients to the new servers.')}`;
+}
+
+/** @param commit the sentence about the project and the clients */
+export function nextSteps({ stack, project, remains, synthesized }: Target, commit: string): string {
   const configuration = configurationStacks(project).filter(({ environment }) => environment === stack);
+  const isShared = remains?.steps.service !== undefined || synthesized.state === 'remote';
   const next = [
     ...configuration.map(
       ({ name }) => `Log in, and rebuild its state: npx quorate exec ${stack} -- npx quorate deploy ${name}`,
     ),
-    'Commit the project, and point the clients to the new servers.',
-    ...(remains?.steps.service ? [] : [`Share the store, and export new kits: see npx quorate doctor ${stack}`]),
+    commit,
+    ...(isShared ? [] : [`Share the store, and export new kits: see npx quorate doctor ${stack}`]),
     `If the old store or its disks were stolen: npx quorate keys offboard ${stack} thief --no-share`,
   ];
-  const done = `\nrestored ${snapshot} after ${seconds(recovery_ms)}; it stays in ${preserved} until you delete it`;
-  return [done, '\nNext:', ...next.map((line) => `  ${line}`)].join('\n');
+  return ['\nNext:', ...next.map((line) => `  ${line}`)].join('\n');
 }

@@ -27,20 +27,21 @@ export type Target = Awaited<ReturnType<typeof readTarget>>;
 /** Synthesizes the stack. @throws QuorateError of {@link synthesise}; `QRT-KIT` */
 export async function readTarget(io: CommandIO, stack: string, credentialsFile: string | undefined) {
   io.note(`reading the stack ${stack}`);
-  const { configuration, state } = readStack(await synthesise(io.cwd, stack, io));
+  const synthesized = readStack(await synthesise(io.cwd, stack, io));
+  const { configuration } = synthesized;
   const resource = declared.safeParse(configuration).data?.resource;
   if (!resource) throw kitError(`the stack ${stack} has no HaCluster`, 'Use the project of the lost cluster.');
   const id = resource.quorate_cluster.cluster.snapshots?.storage?.credentials_id ?? undefined;
   const [project, name] = [findProjectDir(io.cwd), originalName(io.cwd, stack)];
-  const { remains, canRebuild } = await setUpOfStack(configuration);
+  const { remains } = await setUpOfStack(configuration);
   return {
     stack,
     project,
     name,
     cluster: resource.quorate_cluster.cluster,
     remains: remains?.({ project, name, configuration }),
-    /** Whether Terraform's state, or a cloud's resources, may have outlived the store. */
-    hasOwnState: state === 'remote' || !canRebuild,
+    /** As it was synthesized. */
+    synthesized,
     /** Of the storage for snapshots, unless a deploy generates them. */
     credentialsId: id?.startsWith(BACKUP_KEY_PREFIX) ? undefined : id,
     /** Secret. */
@@ -62,21 +63,14 @@ export async function backupsOf(
   if (kit.backups === null || kit.backups.credentials_id?.startsWith(BACKUP_KEY_PREFIX))
     throw kitError('the stack has no backupServer, and the kits name no other storage', 'Add --snapshot FILE.snap.');
   if (kit.backups.credentials_id !== undefined && credentials === undefined) throw noCredentials();
-  return inStorage(kit.backups, kit.cluster_id, credentials, note);
+  const stored = inStorage(kit.backups, kit.cluster_id, credentials, note);
+  return mayUseAgain(target, kit) ? stored : { ...stored, preserve: async () => stored.location };
 }
 
 /** @param clusterName as the kits have it. @throws QuorateError unless this stack can continue with the snapshot */
 export function assertRestorable(io: CommandIO, target: Target, manifest: SnapshotManifest, clusterName: string): void {
-  const { cluster, hasOwnState, credentialsId, credentials } = target;
-  if (hasOwnState) {
-    throw kitError(
-      'the stack has a remote backend or a cloud account, which this command cannot rebuild',
-      'Use `quorate adopt --snapshot FILE --kit FILES`: node_modules/quorate/docs/guides/restore.md#without-the-store-or-after-a-destroy.',
-    );
-  }
-  if (isCi(io)) throw kitError('the store is rebuilt on this computer, and CI is set', 'Restore from a workstation.');
-  if (cluster.name !== clusterName)
-    throw kitError(`the stack calls its cluster ${cluster.name}`, `Give the HaCluster the id ${clusterName} again.`);
+  const { cluster, credentialsId, credentials } = target;
+  assertRebuildable(io, target, clusterName);
   const { type } = manifest.seal;
   if (type !== 'shamir' && type !== cluster.seal.type && !manifest.recovery_record)
     throw kitError(
@@ -85,6 +79,22 @@ export function assertRestorable(io: CommandIO, target: Target, manifest: Snapsh
     );
   if (credentialsId !== undefined && credentials === undefined) throw noCredentials();
   assertFits(manifest, { ...manifest, engine: cluster.engine });
+}
+
+/** @param clusterName as the kits have it. @throws QuorateError unless a store for this stack can be created here */
+export function assertRebuildable(io: CommandIO, { cluster }: Target, clusterName: string): void {
+  if (isCi(io)) throw kitError('the store is rebuilt on this computer, and CI is set', 'Restore from a workstation.');
+  if (cluster.name !== clusterName)
+    throw kitError(`the stack calls its cluster ${cluster.name}`, `Give the HaCluster the id ${clusterName} again.`);
+}
+
+/** Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. */
+function mayUseAgain({ synthesized }: Target, { backups }: KitDescription): boolean {
+  const { copies } = synthesized.uses;
+  if (!copies || !backups) return false;
+  if (copies.sftp || backups.sftp) return Boolean(copies.sftp && backups.sftp);
+  // The name of a bucket that the stack creates is only known to Terraform.
+  return copies.bucket === backups.bucket || Boolean(copies.bucket?.includes('${'));
 }
 
 function noCredentials() {

@@ -11,7 +11,10 @@ type Keys = EntryIn<'confirmed'>;
  * The archived keys of the snapshot's cluster, with the shares of the snapshot's time in use. Null when the store has
  * none, or when the file has no manifest: the cluster id in the snapshot itself is encrypted.
  */
-export async function archivedKeysOf(access: ClusterAccess, { manifest }: SnapshotFile): Promise<Keys | null> {
+export async function archivedKeysOf(
+  access: ClusterAccess,
+  { manifest }: Pick<SnapshotFile, 'manifest'>,
+): Promise<Keys | null> {
   if (manifest === null) return null;
   for (const keys of await archivedKeys(access)) {
     if (keys.cluster_id !== manifest.cluster_id) continue;

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import * as z from 'zod';
-import { findKey, findKeyInShares } from '../../custody/index.js';
+import { findKey, findKeyInShares, type MasterKey } from '../../custody/index.js';
 import { textOf } from '../../lib/index.js';
 import {
   hasCode,
@@ -91,6 +91,11 @@ export async function recordOf(snapshot: SealedSnapshot, given: readonly string[
   return createRecord(snapshot.info, snapshot.keys, (await openAutoSeal(snapshot, given)).plain);
 }
 
+/** The same without shares. @param master of its peer seal; undefined for a static seal */
+export function recordWithKey(snapshot: SealedSnapshot, master: MasterKey | undefined): RecoveryRecord {
+  return createRecord(snapshot.info, snapshot.keys, decryptKeys(snapshot, master));
+}
+
 /** How many different shares of each kind were given. All of them are right. */
 export interface VerifiedShares {
   /** Unseal or recovery shares. */
@@ -133,15 +138,21 @@ export async function verifyShares(snapshot: SealedSnapshot, given: readonly str
 
 /** @returns what the seal has encrypted, a test for the recovery key, and the shares that are not seal shares */
 async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) {
-  const { fingerprint, keys, staticKeys, path } = snapshot;
+  const { fingerprint } = snapshot;
   const found = fingerprint === null ? undefined : await findKeyInShares(given, fingerprint);
   if (found && !found.key) {
     const why = 'too few of them are seal shares of this cluster from the same export';
     throw wrongShares(snapshot, `the shares do not reconstruct the key ${fingerprint} of its peer seal: ${why}`);
   }
+  const plain = decryptKeys(snapshot, found?.key ?? undefined);
+  const isKey = (key: Uint8Array) => plain.recoveryKey.equals(key);
+  return { plain, isKey, shares: found?.others ?? given };
+}
+
+function decryptKeys({ keys, staticKeys, path }: SealedSnapshot, master: MasterKey | undefined) {
   // During a rotation, different keys seal the two entries.
   const keyOf = (id: string) => {
-    const key = found?.key?.keyOf(Number(PEER_KEY_ID.exec(id)?.[1])) ?? staticKeys.find((one) => one.id === id);
+    const key = master?.keyOf(Number(PEER_KEY_ID.exec(id)?.[1])) ?? staticKeys.find((one) => one.id === id);
     return Buffer.from(key?.key ?? '', 'base64');
   };
   const [root, recovery] = [sealedValue(keys.rootKey), sealedValue(keys.recoveryKey)];
@@ -150,11 +161,10 @@ async function openAutoSeal(snapshot: SealedSnapshot, given: readonly string[]) 
   if (!rootKey || !recoveryKey || !opensKeyring(keys, keyOf(root.keyId))) {
     throw otherSeal(
       `the seal key does not decrypt ${basename(path)}, which needs the key ${visible(root?.keyId ?? 'of its seal')}`,
-      found ? 'Check another snapshot.' : "Specify the key file of this snapshot's cluster.",
+      master ? 'Check another snapshot.' : "Specify the key file of this snapshot's cluster.",
     );
   }
-  const isKey = (key: Uint8Array) => recoveryKey.equals(key);
-  return { plain: { rootKey, recoveryKey }, isKey, shares: found?.others ?? given };
+  return { rootKey, recoveryKey };
 }
 
 async function readStaticKeys(path: string, file: string | Buffer | undefined): Promise<readonly SealKey[]> {

@@ -99,7 +99,7 @@ function second(
     {
       step: { type: 'end-rollover' },
       reason: 'only the new CAs are left',
-      run: ({ access }) => access.store.delete(KEY),
+      run: ({ access }) => endRollover(access.store),
     },
   ];
 }
@@ -229,4 +229,8 @@ export async function noteRollover(
 ): Promise<void> {
   const { since = new Date().toISOString() } = (await readRollover(store)) ?? {};
   await store.put(KEY, encodeJson({ state, since, ...more }));
+}
+
+export function endRollover(store: EnvironmentStore): Promise<void> {
+  return store.delete(KEY);
 }

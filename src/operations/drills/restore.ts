@@ -15,7 +15,7 @@ import {
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import { type Environment, withCopies } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { assertLinux, ClusterCopy, type CopyRequest, sharesForCopy } from '../../sandbox/index.js';
+import { type ClusterCopy, type CopyRequest, sharesForCopy, withCopy } from '../../sandbox/index.js';
 import { CERTIFICATE_MOUNT, QuorateError, type SnapshotManifest } from '../../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from '../../state/index.js';
 import { type Job, type JobStep, jobEndingWith, type Preparation } from '../job/job.js';
@@ -35,7 +35,6 @@ export function restoreDrillJob(
   { keepsCopy = true, fromCopy = false } = {},
 ): Preparation<RestoreDrill> {
   return async ({ access, spec }): Promise<Job<RestoreDrill>> => {
-    assertLinux();
     const { store } = environment;
     const entry = await confirmedKeys(access, spec);
     let canary = await plantedCanary(store, entry.cluster_id);
@@ -111,21 +110,19 @@ async function exercise(
   ctx: Convergence,
   environment: Environment,
   canary: PlantedCanary,
-  request: CopyRequest,
+  request: Pick<CopyRequest, 'manifest' | 'shares'>,
 ): Promise<RestoreDrill> {
   const lap = stopwatch();
   const phases = { founded: 0, restored: 0, checked: 0, removed: 0 };
-  const copy = await ClusterCopy.restore(ctx, environment, request, () => {
+  const timedCheck = async (copy: ClusterCopy) => {
+    phases.restored = lap();
+    const checked = await check(copy, request.manifest, canary);
+    phases.checked = lap();
+    return checked;
+  };
+  const found = await withCopy(ctx, environment, request, timedCheck, () => {
     phases.founded = lap();
   });
-  let found: Omit<RestoreDrill, 'when' | 'phases'>;
-  try {
-    phases.restored = lap();
-    found = await check(copy, request.manifest, canary);
-    phases.checked = lap();
-  } finally {
-    await copy.close();
-  }
   phases.removed = lap();
   return { ...found, when: new Date().toISOString(), phases };
 }

@@ -12,6 +12,8 @@ import { deployCommand, hasCode, ipOf, QuorateError, reasonOf } from '../../sche
 
 const ANSWER_MS = 3_000;
 const NO_ANSWER = ['QRT-HOST-UNREACHABLE', 'ENOTFOUND', 'ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT'];
+const RETIRE =
+  'switch these machines off, and keep their disks until the restore has succeeded; on AWS, terminate them after a snapshot of their volumes';
 const metadata = z.object({ Configuration: z.object({ Servers: z.array(z.object({ Address: z.string() })) }) });
 
 export interface Search {
@@ -45,12 +47,12 @@ export async function membersIn(archive: string): Promise<readonly string[]> {
  * @throws QuorateError `QRT-STILL-EXISTS`, or that of a login to one of the stack's servers
  */
 export async function assertLost(search: Search): Promise<readonly string[]> {
-  const { name, members, lost } = search;
+  const { members, lost } = search;
   const store = await assertStoreLost(search);
   await assertNoOldNode(
     search,
     [],
-    `Nothing was changed. If the cluster has a leader, rebuild its store without downtime: \`npx quorate adopt ${name} --in-place\`. Otherwise switch these servers off, and keep their disks until the restore has succeeded.`,
+    `Nothing was changed. If the cluster runs on servers, list all of them in the stack, and leave out --snapshot: the command then rebuilds only its store. Otherwise ${RETIRE}.`,
   );
   const asked = members.filter((address) => !lost.includes(address));
   return [`old store: ${store}`, `old nodes: no answer from ${asked.join(', ')}`];
@@ -63,10 +65,11 @@ export async function assertLost(search: Search): Promise<readonly string[]> {
  * @throws QuorateError as {@link assertLost}
  */
 export function assertStillLost(search: Search, created: readonly string[]): Promise<void> {
-  return assertNoOldNode(search, created.map(ipOf), 'Switch these servers off, and repeat the restore command.');
+  return assertNoOldNode(search, created.map(ipOf), `First ${RETIRE}. Then repeat the restore command.`);
 }
 
-async function assertStoreLost({ project, name, remains, lost }: Search): Promise<string> {
+/** Returns the evidence. @throws QuorateError `QRT-STILL-EXISTS` */
+export async function assertStoreLost({ project, name, remains, lost }: Omit<Search, 'members'>): Promise<string> {
   const exists = (location: string) =>
     new QuorateError(
       'QRT-STILL-EXISTS',

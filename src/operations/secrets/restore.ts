@@ -8,7 +8,7 @@ import {
 } from '../../cluster/index.js';
 import { type EngineClient, EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { ClusterCopy, sharesForCopy } from '../../sandbox/index.js';
+import { sharesForCopy, withCopy } from '../../sandbox/index.js';
 import { type Job, jobEndingWith, type Preparation } from '../job/job.js';
 import { diffSecrets, noAccess, restoreSecrets, type SecretDiff, type SecretRestore, type Sides } from './compare.js';
 import { type Mounted, mountedAt } from './mounted.js';
@@ -55,17 +55,13 @@ function secretJob<R>(
     return jobEndingWith({
       step: { type: 'open-secrets', verb, path, snapshot: manifest.id },
       reason: 'it is opened in a copy that can reach only the seal; nothing else in the cluster is changed',
-      run: async (ctx) => {
-        const copy = await ClusterCopy.restore(ctx, environment, { manifest, shares });
-        try {
+      run: (ctx) =>
+        withCopy(ctx, environment, { manifest, shares }, async (copy) => {
           const cluster = await clientOf(ctx, token);
           const isMounted = (mounted: Mounted) => isThere(ctx, mounted);
           const { id, taken } = manifest;
           return await copy.asReader((restored) => act({ restored, cluster, snapshot: id, taken, isMounted }));
-        } finally {
-          await copy.close();
-        }
-      },
+        }),
     });
   };
 }

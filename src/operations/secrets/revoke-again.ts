@@ -10,7 +10,7 @@ import {
 } from '../../cluster/index.js';
 import { EngineError } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
-import { ClusterCopy, sharesForCopy } from '../../sandbox/index.js';
+import { sharesForCopy, withCopy } from '../../sandbox/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
 import type { Preparation } from '../job/job.js';
 import { clientOf, type SecretRequest } from './restore.js';
@@ -106,18 +106,16 @@ async function revokeInMount(
 /** Reads certificates that the restore had no time to fetch from its safety snapshot, in the sandbox. */
 async function certificatesIn(ctx: Convergence, environment: Environment, id: string, wanted: readonly Revocation[]) {
   const { manifest } = await findStored(ctx.access, id);
-  const copy = await ClusterCopy.restore(ctx, environment, { manifest, shares: await sharesForCopy(ctx, manifest) });
-  try {
-    return await copy.asReader(async (engine) => {
+  const shares = await sharesForCopy(ctx, manifest);
+  return await withCopy(ctx, environment, { manifest, shares }, (copy) =>
+    copy.asReader(async (engine) => {
       const found = new Map<string, unknown>();
       for (const { mount, serial } of wanted) {
         found.set(serial, (await engine.read(`${mount}cert/${serial}`))?.['certificate']);
       }
       return found;
-    });
-  } finally {
-    await copy.close();
-  }
+    }),
+  );
 }
 
 function assertRevoked(results: readonly RevokedAgain[]): void {

@@ -1,35 +1,39 @@
+import { createReadStream } from 'node:fs';
 import {
+  activeAddress,
+  agentAt,
   assertLed,
   availableShares,
   type ClusterAccess,
   type ClusterSpec,
   confirmedKeys,
   contextOnceLed,
-  runtimeConfigurationOf,
-  SNAPSHOT_MS,
   type StepContext,
   snapshot,
-  untilIntact,
 } from '../../cluster/index.js';
-import type { EngineClient } from '../../engine/index.js';
-import type { Environment } from '../../environment/index.js';
-import { assertUsable, ClusterCopy } from '../../sandbox/index.js';
-import { onCode, QuorateError, type SnapshotManifest, sealKeyOf } from '../../schema/index.js';
+import { findKey, masterKey } from '../../custody/index.js';
+import {
+  needsKeyService,
+  onCode,
+  QuorateError,
+  type RecoveryRecord,
+  type SnapshotManifest,
+  sealKeyOf,
+} from '../../schema/index.js';
+import { digestOfKeys, opensKeyring, readArchive, withRecord, withShamirSeal } from '../../snapshots/index.js';
 import { who } from '../../state/index.js';
+import { readSealedSnapshot, recordWithKey } from '../backup/verify-shares.js';
 import { type Job, type JobStep, jobEndingWith, type Preparation } from '../job/job.js';
+import { STATIC_KEYS } from '../kits/extract.js';
 
 /**
- * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone permanently. It is taken
- * from an isolated copy of the cluster's present data that has moved to the Shamir seal: the recovery shares in use are
- * its unseal shares. The cluster itself is not touched.
+ * Takes a snapshot that shares alone open, for the day on which the cluster's auto-seal is gone permanently. It is a new
+ * snapshot, rewritten with a recovery record to have the Shamir seal: the recovery shares in use are its unseal shares.
  *
  * @param ask asks people for as many shares as are needed; they stay in the memory of this process
- * @throws QuorateError `QRT-ESCROW-NEEDLESS`, `QRT-REKEY-WAITS`, `QRT-FENCE` or `QRT-WRONG-SHARE`; nothing is in escrow then
+ * @throws QuorateError `QRT-ESCROW-NEEDLESS`, `QRT-REKEY-WAITS` or `QRT-WRONG-SHARE`; nothing is in escrow then
  */
-export function escrowJob(
-  environment: Environment,
-  ask: (threshold: number) => Promise<readonly string[]>,
-): Preparation<SnapshotManifest> {
+export function escrowJob(ask: (threshold: number) => Promise<readonly string[]>): Preparation<SnapshotManifest> {
   return async (context): Promise<Job<SnapshotManifest>> => {
     const { access, spec } = context;
     const { seal, shares: all, threshold, pending } = await confirmedKeys(access, spec);
@@ -37,7 +41,6 @@ export function escrowJob(
     if (pending) throw duringRekey(spec);
     assertLed(await contextOnceLed(context));
     if (spec.seal.type === 'shamir') throw needless(spec);
-    assertUsable(runtimeConfigurationOf(spec).seal);
     let shares = await sharesOfLab(access);
     let source: SnapshotManifest | undefined;
     const asking: JobStep = {
@@ -59,7 +62,7 @@ export function escrowJob(
       reason: `the key shares alone unseal that snapshot, even if ${seal} is lost; the cluster is not changed`,
       run: async (ctx: StepContext) => {
         if (!source || !shares) throw new Error('shares and a snapshot are there once the steps before have run');
-        return await movedToShamir(ctx, environment, source, shares);
+        return await movedToShamir(ctx, source, shares);
       },
     };
     return jobEndingWith(resealing, shares === null ? [asking, taking] : [taking]);
@@ -80,36 +83,45 @@ async function sharesOfLab(access: ClusterAccess): Promise<readonly string[] | n
   return await availableShares(access, null).catch(onCode(null, 'QRT-SHARE-NEEDED'));
 }
 
-async function movedToShamir(
-  ctx: StepContext,
-  environment: Environment,
-  source: SnapshotManifest,
-  shares: readonly string[],
-): Promise<SnapshotManifest> {
-  const copy = await ClusterCopy.restore(ctx, environment, { manifest: source, shares: [] });
-  try {
-    await copy.moveToShamir(shares);
-    return await copy.as('operator', (engine) => untilIntact(ctx, () => keep(ctx, engine, source)));
-  } finally {
-    await copy.close();
-  }
-}
-
-async function keep(
-  { access, spec, signal }: StepContext,
-  engine: EngineClient,
-  { id, cluster_id, seal }: SnapshotManifest,
-): Promise<SnapshotManifest> {
-  const { version } = await engine.sealStatus();
-  const archive = await engine.raft.snapshot({ deadlineMs: SNAPSHOT_MS, signal });
-  return await access.snapshots.keep(archive, {
+async function movedToShamir(ctx: StepContext, source: SnapshotManifest, shares: readonly string[]) {
+  const { id, cluster_id, engine, seal } = source;
+  const { snapshots } = ctx.access;
+  const path = snapshots.archiveOf(id);
+  const { keys } = await readArchive(createReadStream(path));
+  const record = needsKeyService(seal.type)
+    ? (source.recovery_record ?? (await recordFromLeader(ctx, digestOfKeys(keys))))
+    : await recordFromStore(ctx.access, path);
+  const { key } = await findKey(shares, (candidate) => opensKeyring(withRecord(keys, record), candidate));
+  if (!key) throw wrongShares();
+  return await snapshots.keep(await withShamirSeal(path, record, key), {
     cluster_id,
-    engine: { name: spec.engine.name, version },
+    engine,
     seal: sealKeyOf({ type: 'shamir' }, cluster_id),
     taken_by: who(),
     kind: 'escrow',
     reason: `${id} without ${seal.type}`,
   });
+}
+
+async function recordFromLeader(ctx: StepContext, sealedKeys: string): Promise<RecoveryRecord> {
+  const agent = await agentAt(ctx.access.platform, await activeAddress(ctx));
+  const record = await agent?.recoveryRecord(sealedKeys, ctx.signal, { for_escrow: true });
+  if (!record) throw new Error('the leader is a node of this environment, whose agent sends a record or an error');
+  return record;
+}
+
+/** The store has the keys of a peer seal and of a static seal. */
+async function recordFromStore({ store, working }: ClusterAccess, path: string): Promise<RecoveryRecord> {
+  const sealed = await readSealedSnapshot(path, Buffer.from((await store.get(STATIC_KEYS))?.body ?? []));
+  return recordWithKey(sealed, sealed.fingerprint === null ? undefined : await masterKey(working, sealed.fingerprint));
+}
+
+function wrongShares(): QuorateError {
+  return new QuorateError(
+    'QRT-WRONG-SHARE',
+    'at least one share is wrong, or was given twice',
+    'Run the command again with different recovery shares that are in use. Nothing is in escrow.',
+  );
 }
 
 function needless({ environment }: ClusterSpec): QuorateError {

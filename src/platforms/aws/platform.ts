@@ -14,7 +14,10 @@ export const aws = {
   images: async () => (await import('./images.js')).awsImages,
   discovery,
   account: async () => (await import('./account.js')).awsAccount,
-  setUp: async () => NO_SET_UP,
+  setUp: async (site) => {
+    const { remainsOnAws } = await import('./remains.js');
+    return { ...NO_SET_UP, remains: ({ name }) => remainsOnAws(site, name) };
+  },
   keyService: { seal: 'awskms', operatorIdentity: null },
 } satisfies Platform<MachineSite>;
 

@@ -14,6 +14,6 @@ export const local: Platform = {
   images: async () => (await import('./images.js')).localImages,
   discovery: () => null,
   account: null,
-  setUp: async () => ({ ...NO_SET_UP, canRebuild: true }),
+  setUp: async () => NO_SET_UP,
   keyService: null,
 };

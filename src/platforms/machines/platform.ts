@@ -17,6 +17,6 @@ export const machines = {
   images: async () => (await import('./images.js')).stockImages,
   discovery: () => null,
   account: null,
-  setUp: async () => ({ ...NO_SET_UP, canRebuild: true }),
+  setUp: async () => NO_SET_UP,
   keyService: null,
 } satisfies Platform<ProviderSite>;

@@ -38,7 +38,15 @@ import { planUpload } from '../early-upload.js';
 import { refuseOptions, refuseOtherTransit } from '../engine-options.js';
 import { checkFirstDeploy } from '../first-deploy.js';
 import { checkAll, type HandlerContext, type PlanOf } from '../framework/index.js';
-import { checkStateIsCurrent, claimMembers, disownLost, identify, releaseGone, surplusDrift } from '../lost-state.js';
+import {
+  checkStateIsCurrent,
+  claimMembers,
+  disownLost,
+  identify,
+  releaseGone,
+  runningClusterId,
+  surplusDrift,
+} from '../lost-state.js';
 import { needsDeploy, planMembership } from '../membership-plan.js';
 import { readVoters } from '../outage.js';
 import { pauseNotice } from '../pause.js';
@@ -219,6 +227,11 @@ async function planDeploy(ctx: Context, returnTo: Awaited<ReturnType<typeof retu
     await warnIfPaused(ctx);
     await warnOfNamespaces(ctx);
     await warnOfDestroyedUrls(ctx);
+  }
+  const running = await runningClusterId(ctx);
+  if (running !== undefined) {
+    ctx.set('cluster_id', running);
+    ctx.set('membership_plan', []);
   }
   warnOfOtherHolders(ctx, holders);
   warnOfMovedReads(ctx);

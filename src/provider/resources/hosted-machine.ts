@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import * as z from 'zod';
 import { OpStateStore, readSpec } from '../../cluster/index.js';
 import { drain, type Environment, noteImage, staleNode } from '../../environment/index.js';
 import { imageDir } from '../../image/index.js';
@@ -20,19 +19,13 @@ import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { needsRepair, repairServer, staleNodesIn } from '../stale-nodes.js';
 import { assertMayStop } from '../stop-guard.js';
 import { tellMonitoring } from '../tell-monitoring.js';
-import { declarationOf, replacedTooEarly, unsavedMachine } from '../unsaved-machine.js';
+import { declarationOf, replacedTooEarly, seed, seedOf, unsavedMachine } from '../unsaved-machine.js';
 import { bakeOnDemand } from './image.js';
 
 type Config = ConfigOf<(typeof quorateHostedMachine)['attributes']>;
 type Position = Pick<Config, 'environment' | 'host' | 'slot' | 'node_addresses'>;
 type Server = Pick<Config, 'host' | 'login' | 'node_addresses'>;
 type Served = Pick<Config, 'environment' | 'host' | 'login' | 'node_addresses' | 'listener' | 'client_tls'>;
-
-const seed = z.looseObject({
-  access: z.looseObject({}),
-  services: z.looseObject({ port: z.number() }).optional(),
-  virtual_ip: z.looseObject({ address: z.string() }).optional(),
-});
 
 /** A machine in a server that exists. One that is off is started; one whose host does not answer is kept (law 9). */
 export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
@@ -110,14 +103,13 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     if (unsaved) {
       await hosting.logIn(unsaved.id, host);
       provider.run.created.add(unsaved.id);
-      progress(`machine ${unsaved.id} in ${config.host} is kept from an interrupted deploy`);
+      progress(`machine ${unsaved.id} in ${config.host} is kept from an earlier deploy`);
       return unsaved;
     }
     if (config.bake !== null && !existsSync(imageDir(environment.paths.images, config.image))) {
       await bakeOnDemand(ctx, config.bake);
     }
     const { imagePath } = await bootable(environment.paths.images, config.image);
-    const seedData = seed.parse(JSON.parse(config.seed));
     // Terraform does not tell the machine that is replaced of a new name, login or host key.
     for (const old of await (await environment.platformClient()).machines()) {
       const isHere =
@@ -135,11 +127,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
       declaration: declarationOf(config),
       addresses: addressesOf(config),
       architecture: config.architecture ?? USUAL_ARCHITECTURE,
-      seed: {
-        ...seedData,
-        ...(config.listener && { services: { ...seedData.services, listener: config.listener } }),
-        access: { ...seedData.access, operator_key: await environment.operatorKey() },
-      },
+      seed: seedOf(config, await environment.operatorKey()),
       ...{ imagePath, address, waits, signal, progress },
     });
     await noteImage(environment.paths, config.image);

@@ -1,7 +1,7 @@
-// Prepares a new machine of the cluster for a trial that cannot run on the local host.
+// Prepares a machine of the cluster for a copy that cannot run on the local host.
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { membersOf, runtimeConfigurationOf, type StepContext } from '../../cluster/index.js';
+import { runtimeConfigurationOf, type StepContext } from '../../cluster/index.js';
 import { acquireEngine } from '../../engine/index.js';
 import type { EngineBinary, Environment } from '../../environment/index.js';
 import { imageDir, readManifest } from '../../image/index.js';
@@ -35,28 +35,6 @@ export interface TrialHost extends CopyHost {
   readonly next: EngineBinary;
   /** Null if neither the machine nor the local host has it. */
   readonly current: EngineBinary | null;
-}
-
-/** The stack's machines that are not off and have not joined. One that shares the leader's server comes last. */
-export async function newMachines({ access, spec }: StepContext): Promise<readonly string[]> {
-  const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
-  const machines = (await access.platform.machines()).filter(({ state }) => state !== 'gone' && state !== 'stopped');
-  const observed = await Promise.all(
-    machines.map(async (machine) => {
-      const status = await access.platform
-        .agent(machine.id)
-        .then((agent) => agent.status())
-        .catch(() => null);
-      return { ...machine, status };
-    }),
-  );
-  const busy = observed.find(({ status }) => status?.engine.is_leader)?.host;
-  const isBusy = ({ host }: (typeof observed)[number]) => Number(host !== undefined && host === busy);
-  // One that does not answer stays in the list: it is a reason to hold the deploy, not to skip the trial.
-  return observed
-    .filter(({ id, status }) => wanted.includes(id) && status?.listener !== 'public')
-    .sort((a, b) => isBusy(a) - isBusy(b) || a.slot.localeCompare(b.slot))
-    .map(({ id }) => id);
 }
 
 /**
@@ -93,8 +71,7 @@ export async function openOnMachine(
     for (const [path, content] of files) await unit.write(path, content);
     return {
       enclosure: unit,
-      settings: ({ plugins }, state) =>
-        settingsOf(seal, { ...given, variables }, plugins, state, dirname(plugins[0]?.file ?? '')),
+      settings: ({ plugins }) => settingsOf(seal, { ...given, variables }, plugins, dirname(plugins[0]?.file ?? '')),
       denied: (cause) => (identity ? withoutKey(machine, cause) : null),
       next: { ...found.own, isFromImage: true },
       current,

@@ -151,8 +151,8 @@ const FAILURES = {
   other: (machine: string, why: string) =>
     new QuorateError(
       'QRT-TRIAL-MACHINE',
-      `the trial on ${machine} has ended early: ${why}`,
-      'The cluster was not changed, and the machine deletes the copy. Check that it has enough memory, and deploy again.',
+      `the copy on ${machine} has ended early: ${why}`,
+      'The cluster was not changed, and the machine deletes the copy. Check that it has enough memory, and run the command again.',
     ),
 };
 
@@ -160,7 +160,7 @@ export function noSpace(machine: string, why: string): QuorateError {
   return new QuorateError(
     'QRT-DISK-FULL',
     `${machine} has no disk space for the copy: ${why}`,
-    'The cluster was not changed. Free up space below /var/lib there, and deploy again.',
+    'The cluster was not changed. Free up space below /var/lib there, and run the command again.',
   );
 }
 

@@ -60,7 +60,7 @@ const WORDS: Words = {
   'delete-snapshot': ({ snapshot }) => `delete snapshot ${snapshot}`,
   'thin-out': ({ snapshots }) => `thin out ${snapshots} ${snapshots === 1 ? 'snapshot' : 'snapshots'}`,
   'ask-for-shares': ({ threshold, of }) => `ask for ${threshold} of the ${of} shares`,
-  'reseal-copy': () => 'move an isolated copy of it to the Shamir seal, and take a snapshot there',
+  'reseal-copy': () => 'write a copy of it that has the Shamir seal',
 
   'restore-cluster': ({ snapshot }) => `restore ${snapshot}`,
   'restore-into': ({ snapshot, node }) => `restore ${snapshot ?? 'it'} into ${node}`,

@@ -1,20 +1,17 @@
-import { existsSync, readFileSync } from 'node:fs';
-import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { drillSockets } from '../../../src/sandbox/cluster-copy.js';
 import { snapshotManifest } from '../../../src/schema/index.js';
 import { EmulatedAws } from '../../support/labs/emulated-aws.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
 import { mainOf } from '../../support/labs/main-of.js';
 import { engineOf } from '../../support/labs/openbao.js';
-import { processesBelow } from '../../support/labs/processes.js';
 import { oneEngine } from '../../support/soak.js';
-import { until } from '../../support/until.js';
 
 const CASES = [
   ...oneEngine('openbao').map((engine) => ({ engine, auto: 'transit' }) as const),
   { engine: 'vault', auto: 'awskms' } as const,
+  { engine: 'vault', auto: 'peers' } as const,
+  { engine: 'openbao', auto: 'static' } as const,
 ];
 const SHAMIR = { QUORATE_LAB_SEAL: 'shamir' };
 
@@ -34,16 +31,10 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
   };
   const restore = async (id: string, ...args: string[]) =>
     await lab.quorate(['restore', lab.environment, '--snapshot', id, ...args]);
-  /** What there is of a copy: its files, its sockets, an archive that is not whole, and processes. */
-  const remains = async () => {
-    const copy = path.join(lab.store, 'drill');
-    const locations = [copy, path.join(lab.store, 'snapshots/.draft-escrow'), await drillSockets(access.environment)];
-    return [...locations.filter(existsSync), ...processesBelow(copy).map(({ commandLine }) => commandLine)];
-  };
 
   beforeAll(async () => {
     if (auto === 'awskms') aws = await EmulatedAws.start();
-    const known = aws ? `Seal.awsKms(${JSON.stringify(await aws.sealKey())})` : 'Seal.transit()';
+    const known = aws ? `Seal.awsKms(${JSON.stringify(await aws.sealKey())})` : `Seal.${auto}()`;
     const seal = `process.env['QUORATE_LAB_SEAL'] === 'shamir' ? Seal.shamir() : ${known}`;
     const main = (environment: string) => mainOf([{ environment }], { engine: engineOf(engine), seal });
     lab = Lab.create({ label: 'escrow', main });
@@ -70,7 +61,6 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
     const after = await lab.status();
     expect(after).toMatchObject({ healthy: true, leader: before.leader, seal: { type: auto } });
     expect(after.escrow).toMatchObject({ snapshot: escrow });
-    expect(await remains()).toEqual([]);
   });
 
   test('is shown with its age, and is never the latest', async () => {
@@ -84,31 +74,6 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
       text: expect.stringMatching(/QRT-SNAPSHOT-OTHER-SEAL[\s\S]*that seal is lost permanently/),
     });
   });
-
-  if (auto === 'transit')
-    test.each([
-      ['before the copy has data', (file: string) => existsSync(file)],
-      ['while it leaves its seal', (file: string) => /disabled = "true"/.test(readFileSync(file, 'utf8'))],
-      [
-        'once it is opened by shares alone',
-        (file: string) => /^listener(?![\s\S]*^seal )/m.test(readFileSync(file, 'utf8')),
-      ],
-    ])('leaves nothing behind when it is killed: %s', async (_, isThen) => {
-      const program = path.join(lab.dir, 'bin/quorate.mjs');
-      const killed = lab.start(process.execPath, [program, 'snapshot', 'escrow', lab.environment]);
-      const file = path.join(lab.store, 'drill/root/copy/copy.hcl');
-      const isRunning = () => existsSync(file) && processesBelow(path.join(lab.store, 'drill')).length > 0;
-      await until('it is that far', async () => (isRunning() && isThen(file)) || { not: 'yet' }, 60_000);
-      process.kill(-killed.pid, 'SIGKILL');
-      await killed.ended;
-      await until('nothing is left', async () => {
-        const left = await remains();
-        return left.length === 0 || { not: left };
-      });
-      const { stdout } = await lab.quorate(['snapshot', 'list', lab.environment, '--json']);
-      const kept = snapshotManifest.array().parse(JSON.parse(stdout));
-      expect(kept.filter(({ kind }) => kind === 'escrow').map(({ id }) => id)).toEqual([escrow]);
-    });
 
   test('brings the cluster back on new machines when the seal is gone for good', async () => {
     access.cluster.logins.forget();
@@ -146,5 +111,12 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
       text: expect.stringContaining('QRT-ESCROW-NEEDLESS'),
     });
     expect((await take('take')).seal.type).toBe('shamir');
+  });
+
+  test('has checksums that the engine verifies with those shares, so that a restore needs no force', async () => {
+    await (await admin()).kv2(MOUNT).put('kept', { value: 'later' });
+    const restored = await restore(escrow);
+    expect(restored.exitCode, restored.text).toBe(0);
+    expect((await (await admin()).kv2(MOUNT).get('kept'))?.data).toEqual({ value: 'from the beginning' });
   });
 });

@@ -76,7 +76,7 @@ describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', 
     escrow = snapshotManifest.parse(JSON.parse(stdout)).id;
     expect((await inEscrow()).map(({ id }) => id)).toEqual([escrow]);
     const all = [text, ...seen].join('\n');
-    expect(all).toContain('copy.hcl');
+    expect(all).toContain(`snapshot escrow ${lab.environment}`);
     for (const share of shares) expect(all).not.toContain(share);
   });
 

@@ -53,18 +53,20 @@ describe.runIf(HAS_RIG)('a serving cluster whose store is lost', { timeout: 1_20
 
   test('nothing but the rollover gives a node a certificate that this client would reject', async () => {
     expect((await team.quorate('certs renew')).text).toContain('QRT-CA-KEY-LOST');
-    expect((await team.quorate('deploy', '--auto-approve', '--rebuild-state')).text).toContain('QRT-CA-KEY-LOST');
+    expect((await team.quorate('deploy', '--auto-approve')).text).toContain('QRT-CA-KEY-LOST');
   });
 
   test('with the new CA file, clients stay connected while it becomes an ordinary environment', async () => {
+    const before = await nodes();
     const { stdout: token } = await team.lab.quorate(['keys', 'root', 'prod'], { input: recoveryShare });
     const ca = readFileSync(join(team.lab.store, 'ca.pem'), 'utf8');
     const entry = { address: `https://${team.servers[0].address}:8200`, ca };
     await whileCounting(CountingClient.withToken(entry, MOUNT, token, PAUSE_MS.nspawn), async () => {
       await team.succeeds(team.lab, 'certs rollover');
-      await team.succeeds(team.lab, 'deploy', '--auto-approve', '--rebuild-state');
+      const review = await team.succeeds(team.lab, 'deploy', '--auto-approve');
+      expect(review).toContain("the running cluster is added to Terraform's state");
     });
     await team.expectHealthy();
-    expect(await team.onAll('ls /var/lib/quorate-services | wc -l')).toEqual(['1', '1', '1']);
+    expect(await nodes()).toEqual(before);
   });
 });

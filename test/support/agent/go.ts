@@ -13,4 +13,9 @@ export async function go(cwd: string, ...args: readonly string[]): Promise<void>
   await execa('go', args, { cwd, env: { CGO_ENABLED: '0', GOPROXY: await goProxies() } });
 }
 
+/** The same for a program that needs a C compiler. */
+export async function goWithC(cwd: string, ...args: readonly string[]): Promise<void> {
+  await execa('go', args, { cwd, env: { CGO_ENABLED: '1', GOPROXY: await goProxies() } });
+}
+
 export const HAS_GO = spawnSync('go', ['version']).status === 0;

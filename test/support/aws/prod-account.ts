@@ -25,8 +25,9 @@ export interface ProdAccount {
 export async function prodAccount(
   changes: Readonly<Record<string, string>> = {},
   release: EngineRelease = ENGINE,
+  environment?: string,
 ): Promise<ProdAccount> {
-  const { lab, stack } = prodLab('prod');
+  const { lab, stack } = prodLab('prod', environment);
   // For AWS only the vendor's release is accepted, unless the stack names a file.
   const { path: file, sha256 } = await acquireEngine(release, { policy: 'lab' });
   const engine = { "Engine.vault('1.21.4')": `Engine.file(${JSON.stringify({ ...release, path: file, sha256 })})` };

@@ -7,8 +7,8 @@ const KEYS = path.resolve('test/support/custody/pgp/fixtures');
 const VARIABLES = { CI: '' };
 
 /** A checkout with the stack `prod` under a name of its own, and two share holders. */
-export function prodLab(label: string): { readonly lab: Lab; readonly stack: string } {
-  const lab = Lab.create({ label, main: prodStack, variables: VARIABLES });
+export function prodLab(label: string, environment?: string): { readonly lab: Lab; readonly stack: string } {
+  const lab = Lab.create({ label, ...(environment && { environment }), main: prodStack, variables: VARIABLES });
   return { lab, stack: path.join(lab.dir, 'cdktf.out/stacks', lab.environment) };
 }
 

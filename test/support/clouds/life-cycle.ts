@@ -128,8 +128,13 @@ export function lifeCycleOn({ name, play, location, zones, seal, left }: (typeof
       await quorate(['snapshot fetch', 'latest']);
     });
 
-    test('is drilled in the sandbox by an operator who may use the key, and by no other', async () => {
-      expect((await quorate(['drill restore'], {}, 1)).text).toMatch(/QRT-FENCE[\s\S]*You need .*on the key/);
+    test('puts a snapshot in escrow, for which its leader decrypts the keys with its identity', async () => {
+      const escrow = JSON.parse((await quorate(['snapshot escrow', '--json'])).stdout);
+      expect(escrow).toMatchObject({ kind: 'escrow', seal: { type: 'shamir' }, cluster_id: status.cluster_id });
+    });
+
+    test('is drilled on a standby, or on the workstation of an operator who may use the key', async () => {
+      expect((await quorate(['drill restore'])).text).toMatch(/the copy runs on .*your cloud login.*can be restored/s);
       const deployer: Json = cloud.world.role;
       const keys = ['read', 'wrap/action', 'unwrap/action'].map((action) => `Microsoft.KeyVault/vaults/keys/${action}`);
       const versions = ['useToEncrypt', 'useToDecrypt'].map((use) => `cloudkms.cryptoKeyVersions.${use}`);
@@ -137,8 +142,12 @@ export function lifeCycleOn({ name, play, location, zones, seal, left }: (typeof
         name === 'azure'
           ? { ...deployer, DataActions: [...deployer.DataActions, ...keys] }
           : { ...deployer, includedPermissions: [...deployer.includedPermissions, ...versions] };
-      const drilled = JSON.parse((await quorate(['drill restore', '--json'])).stdout);
-      expect(drilled).toMatchObject({ cluster_id: status.cluster_id, fence: { interfaces: ['lo'], refused: 10 } });
+      const { stdout, text } = await quorate(['drill restore', '--json']);
+      expect(text).not.toContain('the copy runs on');
+      expect(JSON.parse(stdout)).toMatchObject({
+        cluster_id: status.cluster_id,
+        fence: { interfaces: ['lo'], refused: 10 },
+      });
       cloud.world.role = deployer;
     });
 

@@ -62,6 +62,8 @@ async function startCalm(access: LabAccess): Promise<CountingClient> {
 export class CountingClient {
   /** Reads that gave an older version than the client had been told. */
   readonly old: string[] = [];
+  /** Requests that got no answer, or an error. */
+  readonly failures: string[] = [];
   /** How far it has counted, as it was told. */
   count = 0;
   /** The secret that holds its count. */
@@ -109,7 +111,7 @@ export class CountingClient {
     let reported = 0;
     while (this.running) {
       // A request that fails is no answer: clients repeat it.
-      const found = await this.send('GET').catch(() => null);
+      const found = await this.attempt('GET');
       // A long run outlasts a token.
       if (found?.status === 403) this.token = await this.logIn().catch(() => this.token);
       const seen = found?.status === 404 ? { value: 0, version: 0 } : stateIn(found);
@@ -117,7 +119,7 @@ export class CountingClient {
         if (seen.version < reported) this.old.push(`told version ${reported}, read ${seen.version}`);
         // With the version that it read, no late write can undo a later one.
         const body = { data: { value: seen.value + 1 }, options: { cas: seen.version } };
-        const answer = await this.send('POST', body).catch(() => null);
+        const answer = await this.attempt('POST', body);
         const { data } = written.safeParse(answer?.body);
         if (data) {
           reported = data.data.version;
@@ -127,6 +129,14 @@ export class CountingClient {
       }
       await delay(this.pauseMs);
     }
+  }
+
+  private async attempt(method: string, body?: unknown) {
+    const answer = await this.send(method, body).catch(
+      (error: unknown) => void this.failures.push(`${method}: ${error}`),
+    );
+    if (answer && answer.status !== 200 && answer.status !== 404) this.failures.push(`${method}: ${answer.status}`);
+    return answer ?? null;
   }
 
   private async send(method: string, body?: unknown): Promise<{ status: number | undefined; body: unknown }> {

@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -40,6 +40,20 @@ export class DoomedCluster {
     await this.#asRoot(async (root, access, address) => {
       await access.prepareMount(address, root);
       await root.kv2(MOUNT).put(path, { value });
+    });
+  }
+
+  /** Writes this many secrets of 64 KiB. */
+  fill(values: number): Promise<void> {
+    return this.#asRoot(async (root) => {
+      let next = 0;
+      const write = async () => {
+        for (let number = next++; number < values; number = next++) {
+          const value = randomBytes(48 * 1024).toString('base64');
+          await root.kv2(MOUNT).put(`large/${number}`, { value }, { deadlineMs: 60_000 });
+        }
+      };
+      await Promise.all(Array.from({ length: 16 }, write));
     });
   }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../../src/environment/index.js';
 import { type DeclaredBackups, isRemote, keyServiceOf, PLATFORMS, type Site } from '../../../src/platforms/index.js';
 import type { Platform } from '../../../src/platforms/platform.js';
-import { assertUsable } from '../../../src/sandbox/index.js';
+import { assertUsable } from '../../../src/sandbox/cluster-seal.js';
 import { machineId, type SealConfiguration } from '../../../src/schema/index.js';
 
 /** A platform in a new project, with what Terraform and accidents do to its machines. It ends with the test. */
@@ -146,11 +146,6 @@ export function platformContract(name: string, begin: () => Promise<Trial>): voi
       expect(store).not.toEqual(state);
       const kept = [store, state, other.locations.store, undefined].map((location) => machine.keeps(location));
       expect(kept).toEqual([true, true, false, false]);
-    });
-
-    test('is rebuilt from kits only if it can look for what a loss has left in its account', async () => {
-      const { setUp, platform } = await withSetUp();
-      if (platform.account !== null) expect(setUp.canRebuild).toBe(setUp.remains !== null);
     });
 
     test('names its machines to reviews and its nodes to Prometheus, and shares no name with another platform', async () => {

@@ -27,20 +27,20 @@ const onServers = () =>
 const inCloud = (type: string) => () => ({ resource: { quorate_operator: { operator: { site: { type } } } } });
 
 test.each([
-  ['servers', onServers, ['serviceMachine', 'backupPlace', 'remains', 'canRebuild']],
+  ['servers', onServers, ['serviceMachine', 'backupPlace', 'remains']],
   [
     'containers',
     () =>
       configurationOn(Platform.hosts(CONTAINERS, { entry: Entry.at('vault.example.com'), members: NETWORKS.clients })),
-    ['backupPlace', 'remains', 'canRebuild'],
+    ['backupPlace', 'remains'],
   ],
-  ['the local host', () => configurationOn(Platform.local()), ['canRebuild']],
-  ['AWS', inCloud('ec2'), []],
+  ['the local host', () => configurationOn(Platform.local()), []],
+  ['AWS', inCloud('ec2'), ['remains']],
   ['Azure', inCloud('azure'), []],
   ['Google Cloud', inCloud('google'), []],
 ])('a stack on %s gets the parts of the set-up that its platform offers', async (_, configuration, offered) => {
   const setUp = await setUpOfStack(configuration());
-  const parts = ['serviceMachine', 'backupPlace', 'remains', 'canRebuild'] as const;
+  const parts = ['serviceMachine', 'backupPlace', 'remains'] as const;
   expect(parts.filter((part) => setUp[part])).toEqual(offered);
 });
 

@@ -1,13 +1,15 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { NO_OP_STATE, OpStateStore, writeSpec } from '../../../src/cluster/index.js';
 import { openEnvironment } from '../../../src/environment/index.js';
+import { digestOfIdentity } from '../../../src/operations/adopt/lost-store/nodes.js';
 import { HostsClient } from '../../../src/platforms/hosts/client.js';
 import { writeSite } from '../../../src/platforms/index.js';
 import { MachineRegistry } from '../../../src/platforms/machine-registry.js';
 import { Deployment } from '../../../src/provider/deployment.js';
 import { claimMembers } from '../../../src/provider/lost-state.js';
 import { hostedMachine } from '../../../src/provider/resources/hosted-machine.js';
-import { declarationOf, unsavedMachine } from '../../../src/provider/unsaved-machine.js';
+import { declarationOf, seedOf, unsavedMachine } from '../../../src/provider/unsaved-machine.js';
+import { identityDocument } from '../../../src/schema/index.js';
 import { quorateHostedMachine } from '../../../src/schema/resources/index.js';
 import { emptyProject } from '../../support/cli/project.js';
 import { spec } from '../../support/cluster/spec/example.js';
@@ -47,7 +49,7 @@ describe('the new node of a killed upgrade', () => {
     expect(await resource.plan(null, CONFIG)).toMatchObject({ diagnostics: [], planned: NEW });
     const applied = await resource.apply(null, { ...CONFIG, ...NEW, status: 'running' });
     expect(applied).toMatchObject({ diagnostics: [], state: NEW });
-    expect(resource.lines.join()).toContain('kept from an interrupted deploy');
+    expect(resource.lines.join()).toContain('kept from an earlier deploy');
   });
 
   test('does not become its own replacement', async () => {
@@ -78,5 +80,29 @@ describe('the new node of a killed upgrade', () => {
     expect(await unsavedMachine(environment, CONFIG)).toEqual(NEW);
     await claimMembers(environment, spec([NEW.id]));
     expect(await unsavedMachine(environment, CONFIG)).toBeUndefined();
+  });
+});
+
+describe('a node that the rebuild of a store has found', () => {
+  const seed = { schema: 1, access: { operators: ['192.0.2.0/24'], balancers: ['192.0.2.0/24'], members: [] } };
+  const config = { ...CONFIG, seed: JSON.stringify(seed) };
+
+  async function found() {
+    const { environment } = await killedUpgrade({ established: [NEW.id] });
+    const position = { ...MACHINE, environment: 'test', role: 'member', address: NEW.address, machine_id: NEW.id };
+    const identity = identityDocument.parse({ ...seedOf(config, 'ssh-ed25519 lost'), ...position });
+    await new MachineRegistry(environment.store).change(NEW.id, { unsaved: digestOfIdentity(identity) });
+    return environment;
+  }
+
+  test('is kept if the stack declares exactly that node', async () => {
+    expect(await unsavedMachine(await found(), config)).toEqual(NEW);
+  });
+
+  test.each([
+    ['another image', { image: `sha256:${'2'.repeat(64)}` }],
+    ['one more network', { seed: config.seed.replace('"192', '"198.51.100.0/24","192') }],
+  ])('is not kept for %s', async (_, change) => {
+    expect(await unsavedMachine(await found(), { ...config, ...change })).toBeUndefined();
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assertUsable, type CopySeal, sealEndpoints, settingsOf } from '../../../src/sandbox/cluster-seal.js';
+import { assertUsable, sealEndpoints, settingsOf } from '../../../src/sandbox/cluster-seal.js';
 import type { SealConfiguration } from '../../../src/schema/index.js';
 
 const HERE = import.meta.filename;
@@ -12,17 +12,10 @@ const TRANSIT: SealConfiguration = {
 };
 const KMS: SealConfiguration = { type: 'awskms', region: 'eu-west-1', kms_key_id: 'k', credentials_file: HERE };
 
-const sealIn = (seal: SealConfiguration, state: CopySeal) =>
-  /^seal [\s\S]*?^}/m.exec(settingsOf(seal, ACCESS, [], state).hcl)?.[0] ?? null;
+const sealIn = (seal: SealConfiguration) => /^seal "(\w+)" {/m.exec(settingsOf(seal, ACCESS, []).hcl)?.[1];
 
-test('a copy has the seal of the original, disabled while it leaves it for Shamir, and none afterwards', () => {
-  for (const seal of [TRANSIT, KMS]) {
-    const original = sealIn(seal, 'original');
-    expect(original).toMatch(new RegExp(`^seal "${seal.type}" {`));
-    expect(sealIn(seal, 'leaving')).toBe(original?.replace(/}$/, '  disabled = "true"\n}'));
-    expect(sealIn(seal, 'left')).toBeNull();
-  }
-  expect(sealIn({ type: 'shamir' }, 'original')).toBeNull();
+test('a copy has the seal of the original', () => {
+  expect([TRANSIT, KMS, { type: 'shamir' } as const].map(sealIn)).toEqual(['transit', 'awskms', undefined]);
 });
 
 test('a copy has the plugins that its engine needs', () => {

@@ -20,8 +20,8 @@ vi.mock('../../../src/sandbox/trial-checks.js', () => ({
   checkCopy: (_: unknown, __: unknown, { progress }: { progress(line: string): void }) =>
     reach('checks').then(() => progress('it is active on the copy')),
 }));
+vi.mock('../../../src/sandbox/machine/candidates.js', () => ({ newMachines: async () => world.machines }));
 vi.mock('../../../src/sandbox/machine/host.js', () => ({
-  newMachines: async () => world.machines,
   openOnMachine: async (_: unknown, __: unknown, { machine }: { machine: string }) => {
     await reach(machine);
     return { machine, enclosure: { close: async () => undefined }, next: { isFromImage: true }, current: null };

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { type HostShell, nodesOnHost } from '../../../drivers/index.js';
 import {
   certificatesIn,
+  digestOf,
   type Host,
   hasPortBlock,
   type IdentityDocument,
@@ -69,4 +70,23 @@ export function commonAuthorities(nodes: readonly FoundNode[]): string[] {
   const enrolled = nodes.filter(({ certificate }) => certificate !== '');
   const [first = [], ...others] = enrolled.map(({ authorities }) => certificatesIn(authorities).map(String));
   return first.filter((one) => others.every((trusted) => trusted.includes(one)));
+}
+
+/** Equal for two nodes that a stack declares alike. The operators' key is new in a rebuilt store, and no node uses it. */
+export function digestOfIdentity({ access, ...identity }: IdentityDocument): string {
+  return digestOf({ ...identity, access: { ...access, operator_key: '' } });
+}
+
+/** Whether these are all members of a cluster. */
+export function isWholeCluster(nodes: readonly FoundNode[]): boolean {
+  const members = newestConfigured(nodes)?.configuration.peers ?? [];
+  return members.length > 0 && members.every(({ id }) => nodes.some(({ identity }) => identity.machine_id === id));
+}
+
+const withKeys = z.array(z.object({ certificate: z.string() })).min(1);
+
+/** Whether these are exactly the trusted CAs. @param authorities as `FileSigner.serverAuthorities` returns them */
+export function areKeysOf(authorities: unknown, trusted: readonly string[]): boolean {
+  const own = withKeys.safeParse(authorities).data?.flatMap(({ certificate }) => certificatesIn(certificate)[0] ?? []);
+  return own?.length === trusted.length && own.every((one) => trusted.includes(String(one)));
 }

@@ -26,13 +26,22 @@ import { tryParseJson } from '../../../lib/index.js';
 import { hasRecordOf, MachineRegistry } from '../../../platforms/index.js';
 import { certificatesIn, credentialsIdOf, type Host, ipOf, QuorateError, sealKey } from '../../../schema/index.js';
 import { ensureIdentity } from '../../../state/index.js';
-import { isRebuilding, noteRollover, readRollover } from '../../certificates/rollover.js';
+import { endRollover, isRebuilding, noteRollover, readRollover } from '../../certificates/rollover.js';
 import { takeOver } from '../../failover/take-over.js';
 import type { JobStep } from '../../job/job.js';
+import { archivedKeysOf } from '../archived-keys.js';
 import type { GivenShares, WantedShares } from '../from-snapshot.js';
 import { keepKeys, messagesOf } from '../keys.js';
 import type { RunContext } from '../members.js';
-import { commonAuthorities, type FoundNode, findNodes, newestConfigured, readNodeFile } from './nodes.js';
+import {
+  areKeysOf,
+  commonAuthorities,
+  digestOfIdentity,
+  type FoundNode,
+  findNodes,
+  newestConfigured,
+  readNodeFile,
+} from './nodes.js';
 
 type Ask = (wanted: WantedShares) => Promise<GivenShares>;
 
@@ -62,6 +71,7 @@ export function rebuildSteps(environment: Environment, nodes: readonly FoundNode
     );
   }
   const ids = nodes.map(({ identity }) => identity.machine_id);
+  const trusted = commonAuthorities(nodes);
   return [
     {
       step: { type: 'record-nodes', nodes: ids },
@@ -74,8 +84,10 @@ export function rebuildSteps(environment: Environment, nodes: readonly FoundNode
     },
     {
       step: { type: 'make-authorities' },
-      reason: 'the keys of the old ones are lost; the nodes keep their certificates, so clients notice nothing',
-      run: () => signer.succeed(commonAuthorities(nodes)),
+      reason: 'in place of those whose keys are lost; the nodes keep their certificates, so clients notice nothing',
+      run: async () => {
+        if (!(await hasKeysOf(signer, trusted))) await signer.succeed(trusted);
+      },
     },
     {
       step: { type: 'set-up-logins', environment: name },
@@ -93,10 +105,17 @@ export function rebuildSteps(environment: Environment, nodes: readonly FoundNode
         await preparePeerSeal(ctx);
         await writeSpec(store, ctx.spec);
         await converge(ctx);
-        await noteRollover(store, 'trusted', { keys_lost: true });
+        if (await hasKeysOf(signer, trusted)) await endRollover(store);
+        else await noteRollover(store, 'trusted', { keys_lost: true });
       },
     },
   ];
+}
+
+/** Whether recovery kits have brought the keys of these server CAs back. */
+async function hasKeysOf(signer: FileSigner, trusted: readonly string[]): Promise<boolean> {
+  await signer.prepare();
+  return areKeysOf(await signer.serverAuthorities(), trusted);
 }
 
 async function recordNodes(environment: Environment, spec: ClusterSpec, nodes: readonly FoundNode[]): Promise<void> {
@@ -111,6 +130,8 @@ async function recordNodes(environment: Environment, spec: ClusterSpec, nodes: r
       claimed: spec.members[slot]?.machine_id === id,
       released: false,
       phase: 'started',
+      // A deploy whose state is lost too keeps the node, if its stack declares exactly that one.
+      unsaved: digestOfIdentity(identity),
     });
   }
   await environment.moveSite({ type: 'hosts', services: true });
@@ -132,8 +153,9 @@ async function regainAccess(ctx: RunContext, ask: Ask): Promise<void> {
   const { id: leader } = await leaderOf(ctx);
   await takeOver(ctx, leader, given.shares, 'adopt');
   // Only the storage records which rekey made these shares.
-  const { shares: generation = null } = await localSnapshot(ctx, 'manual', 'when its store was rebuilt');
-  await keepKeys(ctx, leader, { shares, threshold, generation, messages: await messagesOf(ctx, given.shares) });
+  const manifest = await localSnapshot(ctx, 'manual', 'when its store was rebuilt');
+  const [messages, archived] = [await messagesOf(ctx, given.shares), await archivedKeysOf(access, { manifest })];
+  await keepKeys(ctx, leader, { shares, threshold, generation: manifest.shares ?? null, messages, archived });
 }
 
 async function leaderOf({ access: { platform }, spec }: RunContext) {

@@ -11,7 +11,6 @@ export function setUpOn({ services }: HostsSite): SetUp {
     serviceMachine: services ? (context, placement) => new OperationsHost(context, placement) : null,
     backupPlace: backupServer,
     remains: remainsOnServers,
-    canRebuild: true,
     openAccounts: async (context, names, service) => openAccounts(context, await serversOf(context, service), names),
   };
 }

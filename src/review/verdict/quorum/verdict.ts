@@ -94,6 +94,8 @@ function headlineOf(
     case 'unclear':
       return firstTitle(findings, verdict);
     case 'bootstrap':
+      if (field(ctx.cluster?.raw.change.after, 'cluster_id'))
+        return say`the running cluster is added to Terraform's state, and keeps its nodes`;
       return ctx.votersAfter === null
         ? say`a new cluster: there is no quorum to lose yet`
         : say`a new cluster of ${counted(ctx.votersAfter, 'voter')}: there is no quorum to lose yet`;

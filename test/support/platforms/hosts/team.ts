@@ -201,7 +201,7 @@ export class Team extends BehindJumpHost {
   }
 
   /** Expects that a client of port 8200 of this server loses no write during the work. */
-  async counting<T>({ address }: Server, work: () => Promise<T>): Promise<T> {
+  async counting<T>({ address }: Server, work: (client: CountingClient) => Promise<T>): Promise<T> {
     const entry = await entryOf(this.access, address);
     return await whileCounting(CountingClient.withToken(entry, MOUNT, this.#token, PAUSE_MS[this.kind]), work);
   }

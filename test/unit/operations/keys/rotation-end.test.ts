@@ -34,6 +34,6 @@ test('a rotation fails if a silent machine may have such a snapshot', async () =
 
 test('no snapshot goes into escrow while the former shares of a rekey would open it', async () => {
   const sealed = { read: async () => ({ state: 'confirmed', seal: 'transit', pending: { generation: 'second' } }) };
-  const job = escrowJob({} as never, async () => []);
+  const job = escrowJob(async () => []);
   await expect(job({ spec, access: { sealed } } as never, [])).rejects.toMatchObject({ code: 'QRT-REKEY-WAITS' });
 });

@@ -22,7 +22,7 @@ export const sandbox: Check<'project'> = {
       return [ok('the sandbox for drills and rehearsals runs on this host')];
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      const message = `drills and rehearsals cannot run here, and upgrade trials run on a new machine: ${error.message}`;
+      const message = `rehearsals cannot run here, and drills and upgrade trials run on a machine of the cluster: ${error.message}`;
       return [warning(message, error.fix, WORKSTATION)];
     }
   },
