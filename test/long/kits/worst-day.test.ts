@@ -62,7 +62,9 @@ describe.runIf(HAS_RIG)('the worst day of a team on servers', { timeout }, () =>
     offerVaultProvider(join(team.lab.home, '.local/share'));
     await initWithSetUp(team, backup, webhook.url, ['--holders', join(holders.dir, 'public')]);
     await team.deploy();
-    await inTurn(`login prod --bootstrap alice,bob,carol password=@${three}`);
+    const bootstrap = `login prod --bootstrap alice,bob,carol password=@${three}`.split(' ');
+    for (const name of ['alice', 'bob'])
+      await holders.atWorkstationOf(name, (variables) => exitsWith(0, team.lab, bootstrap, { onLine, variables }));
     team.edit('administrators: ', 'samples: true,\n  administrators: ', 'main.ts');
     await run(CONFIGURE);
     await bao('kv put secret/app/config greeting=hello');

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readPrivateKey, reformatKey } from 'openpgp';
 import { expect } from 'vitest';
@@ -64,6 +65,19 @@ app.synth();`;
   /** The options with which these holders open their kits. */
   options(dir: string, ...names: string[]): string[] {
     return ['--kit', ...names.map((name) => this.kit(dir, name)), '--key', ...names.map((name) => this.key(name))];
+  }
+
+  /** Does the work with the variables of a workstation whose gpg has only this holder's key. */
+  async atWorkstationOf<T>(name: string, work: (variables: Record<string, string>) => Promise<T>): Promise<T> {
+    const variables = { GNUPGHOME: mkdtempSync(join(tmpdir(), 'gnupg-')) };
+    const options = { env: { ...process.env, ...variables }, stdio: 'pipe' } as const;
+    execFileSync('gpg', ['--batch', '--quiet', '--import', this.key(name)], options);
+    try {
+      return await work(variables);
+    } finally {
+      execFileSync('gpgconf', ['--kill', 'all'], options);
+      rmSync(variables.GNUPGHOME, { recursive: true, force: true });
+    }
   }
 
   /** Runs a script whose gpg has only this holder's key. */
