@@ -32,7 +32,6 @@ describe.runIf(HAS_RIG)('a serving cluster with the set-up', { timeout }, () => 
 
   /** Runs the restore under a client that must see no failure. */
   async function expectRebuilt(command: string): Promise<void> {
-    const posts = webhook.posts.length;
     const { text, client } = await team.counting(team.servers[0], async (client) => ({
       text: await run(command),
       client,
@@ -45,8 +44,6 @@ describe.runIf(HAS_RIG)('a serving cluster with the set-up', { timeout }, () => 
     expect(await unchanged()).toEqual(before);
     expect(await deployResult(team)).toBe('nothing');
     expect(await team.run(operations, `systemctl is-active ${SERVICE}`)).toBe('active');
-    team.commit('Rebuild the store');
-    if (command.includes('--lost')) expect(webhook.posts.length).toBeGreaterThan(posts);
   }
 
   beforeAll(async () => {
@@ -68,6 +65,7 @@ describe.runIf(HAS_RIG)('a serving cluster with the set-up', { timeout }, () => 
   test('is drilled, and gets a secret back, from a Mac and from a workstation without namespaces', async () => {
     const { leader } = await team.lab.status();
     await team.hire(backup);
+    await team.run(team.jump, 'gpasswd --add colleague quorate-store-prod');
     const drilled = await exitsWith(0, team.colleague, ['drill', 'restore', 'prod'], { onLine });
     expect(drilled).toMatch(/the copy runs on .*needs Linux.*can be restored: canary found/s);
     expect(drilled).not.toContain(`the copy runs on ${leader}`);
@@ -102,7 +100,10 @@ describe.runIf(HAS_RIG)('a serving cluster with the set-up', { timeout }, () => 
 
     expect(await run(`${restore} --lost store --plan`)).toMatch(/verified: the kits open.*no node is replaced/s);
     expect(await run(`${restore} --lost store --snapshot latest --yes`, 1)).toContain('QRT-STILL-EXISTS');
+    const posts = webhook.posts.length;
     await expectRebuilt(`${restore} --lost store --yes`);
+    team.commit('Replace the operations host');
+    expect(webhook.posts.length).toBeGreaterThan(posts);
     expect(await admitted()).toContain(await serviceKey(operations));
     expect(await admitted()).not.toContain(oldKey);
     expect(await run('keys verify prod')).toContain('the shares in use work');
