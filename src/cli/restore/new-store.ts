@@ -19,7 +19,7 @@ import { stackDir } from '../../terraform/synthesis.js';
 import { destinationsOf } from '../store/destination.js';
 import type { Target } from './target.js';
 
-/** Creates it on this workstation, and moves earlier files aside. @param entry with the shares that are to be in use */
+/** Creates it on this workstation unless a shared one is prepared, and moves earlier files aside. @param entry with the shares that are to be in use */
 export async function createStore(io: CommandIO, target: Target, extract: StoreExtract, entry: EntryIn<'confirmed'>) {
   const { project, name, stack, credentialsId, credentials } = target;
   const { home } = environmentPaths(project, name);
@@ -28,13 +28,23 @@ export async function createStore(io: CommandIO, target: Target, extract: StoreE
   await keepLocalState(target, home, aside);
   const others = configurationStacks(project).flatMap((one) => (one.stateWith === name ? one.name : []));
   const isStateLost = !(await hasSharedState(target));
-  await forgetLocations(project, { stores: [name], states: isStateLost ? [name, ...others] : [] });
+  const stores = (await isPrepared(target)) ? [] : [name];
+  await forgetLocations(project, { stores, states: isStateLost ? [name, ...others] : [] });
   // Terraform would offer to migrate the lost state.
   for (const one of isStateLost ? [stack, ...others] : [])
     await rm(join(stackDir(project, one), '.terraform', 'terraform.tfstate'), { force: true });
   const environment = openEnvironment(project, name);
   await writeExtract(environment, extract, entry);
   if (credentialsId && credentials) await keepSealCredentials(environment.working, credentialsId, credentials);
+}
+
+/** Whether a stack with a remote backend has a shared store without a cluster or keys, as `quorate store move` creates it. */
+async function isPrepared({ project, name, synthesized }: Target): Promise<boolean> {
+  if (synthesized.state !== 'remote' || !(name in locationsOf(project).stores)) return false;
+  const keys = await openEnvironment(project, name)
+    .store.list('')
+    .catch(() => null);
+  return keys?.every((key) => key.startsWith('journal/') || key === 'lock') ?? false;
 }
 
 /** One that cannot be read counts as lost. It stays where it is. */

@@ -19,7 +19,7 @@ interface Findings {
 
 /** What `--plan --json` prints. Nothing in it is secret. */
 export function planOf(
-  { stack, remains }: Target,
+  { stack, remains, synthesized }: Target,
   { location, listed, manifest, extract, chosen, notes, steps }: Findings,
 ) {
   return {
@@ -32,12 +32,14 @@ export function planOf(
     keeps_ca: Boolean(extract.server_authorities),
     notes,
     steps: steps ?? [
-      { step: 'store', reason: 'create a new one from the kits, and remove the lost one from cdktf.json' },
+      { step: 'store', reason: 'create a new one from the kits, in place of the lost one' },
       { step: 'machines', reason: remains?.steps.machines ?? 'create empty nodes' },
       { step: 'data', reason: `restore ${manifest.id}; whatever was written after ${visible(manifest.taken)} is lost` },
       {
         step: 'set-up',
-        reason: remains?.steps.service ?? 'deploy the stack; store and state stay on this workstation',
+        reason:
+          remains?.steps.service ??
+          `deploy the stack${synthesized.state === 'remote' ? '' : '; the store stays on this workstation'}`,
       },
     ],
   };

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { SecretsManager } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { acquireEngine } from '../../../src/engine/index.js';
+import { forgetLocations } from '../../../src/environment/index.js';
 import { ByHand } from '../../support/aws/by-hand.js';
 import { STATE_BUCKET } from '../../support/aws/platform/buckets.js';
 import {
@@ -127,6 +128,8 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     for (const { ARN: SecretId } of (await secrets.listSecrets({})).SecretList ?? [])
       await secrets.deleteSecret({ SecretId, ForceDeleteWithoutRecovery: true });
     rmSync(lab.store, { recursive: true, force: true });
+    // As if the store had been in another bucket, so that the restore has to choose its place.
+    await forgetLocations(lab.dir, { stores: [lab.environment], states: [] });
 
     const instances = (await world.instancesOf(lab.environment)).filter(({ state }) => state === 'running');
     expect(await restore(onAws, [], 1)).toMatch(new RegExp(`QRT-STILL-EXISTS.*${instances[0]?.instance}`));

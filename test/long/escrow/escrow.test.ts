@@ -117,6 +117,7 @@ describe.each(CASES)('a snapshot in escrow, $engine sealed by $auto', ({ engine,
     await (await admin()).kv2(MOUNT).put('kept', { value: 'later' });
     const restored = await restore(escrow);
     expect(restored.exitCode, restored.text).toBe(0);
+    access.cluster.logins.forget();
     expect((await (await admin()).kv2(MOUNT).get('kept'))?.data).toEqual({ value: 'from the beginning' });
   });
 });
