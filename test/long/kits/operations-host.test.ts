@@ -70,6 +70,7 @@ describe.runIf(HAS_RIG)('a serving cluster with the set-up', { timeout }, () => 
     expect(drilled).toMatch(/the copy runs on .*needs Linux.*can be restored: canary found/s);
     expect(drilled).not.toContain(`the copy runs on ${leader}`);
 
+    await run('snapshot take prod');
     await team.succeeds(team.lab, 'exec', '--', 'bao', 'kv', 'metadata', 'delete', `${MOUNT}/kept`);
     const { wrapper } = team.lab;
     team.lab.wrapper = [...wrapper, ...WITHOUT_SANDBOX];
