@@ -35,6 +35,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
   let custody: string;
   let clusterId: string | null;
   let token: string;
+  let binary: string;
   let [kits, file] = ['', ''];
 
   const onServers: Quorate = (args, options) => rented.lab.quorate(args, options);
@@ -52,7 +53,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     return ended;
   }
   const vault = async (where: Quorate, line: string) =>
-    (await run(where, 'exec', ['--', 'vault', ...line.split(' ')], { variables: { VAULT_TOKEN: token } })).stdout;
+    (await run(where, 'exec', ['--', binary, ...line.split(' ')], { variables: { VAULT_TOKEN: token } })).stdout;
   const restore = async (where: Quorate, args: readonly string[], code = 0) =>
     (await run(where, 'restore', ['--yes', ...holders.options(kits, 'alice', 'carol'), ...args], { code, onLine }))
       .text;
@@ -76,6 +77,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     const text = readFileSync(main, 'utf8').replace('Engine.parse(engine, options)', 'Engine.file(engine)');
     writeFileSync(main, text.replace('Custody.lab()', custody));
     const { path, sha256 } = await acquireEngine(VAULT, { policy: 'lab' });
+    binary = path;
     rented.declare(servers, '', { nodes: 3, engine: { ...VAULT, path, sha256 } });
     await run(onServers, 'deploy', ['--auto-approve']);
     token = (await run(onServers, 'keys root', keys())).stdout;
