@@ -138,6 +138,8 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     await world.lose(instances.map(({ instance }) => instance));
     const lostKey = byHand.idOf('aws_kms_key.seal');
     await kms.scheduleKeyDeletion({ KeyId: lostKey, PendingWindowInDays: 7 });
+    // At the end of the waiting period, KMS deletes the alias with the key. The emulator's time does not pass.
+    await kms.deleteAlias({ AliasName: `alias/quorate-${lab.environment}-seal` });
 
     const before = await copies();
     await restore(onAws, []);
