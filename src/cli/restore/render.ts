@@ -75,7 +75,7 @@ export function renderResult(
   result: { readonly snapshot: string; readonly preserved: string; readonly recovery_ms: number },
 ): string {
   const { snapshot, preserved, recovery_ms } = result;
-  const done = `\nrestored ${snapshot} after ${seconds(recovery_ms)}; it stays in ${preserved} until you delete it`;
+  const done = `\nrestored ${snapshot} after ${seconds(recovery_ms)}; the earlier backups stay in ${preserved}`;
   return `${done}\n${nextSteps(target, 'Commit the project, and point the clients to the new servers.')}`;
 }
 

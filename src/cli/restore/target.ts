@@ -88,13 +88,15 @@ export function assertRebuildable(io: CommandIO, { cluster }: Target, clusterNam
     throw kitError(`the stack calls its cluster ${cluster.name}`, `Give the HaCluster the id ${clusterName} again.`);
 }
 
-/** Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. */
+/**
+ * Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. A bucket that the
+ * stack creates has a reference as its name, and does not count: it keeps every copy for its retention by itself.
+ */
 function mayUseAgain({ synthesized }: Target, { backups }: KitDescription): boolean {
   const { copies } = synthesized.uses;
   if (!copies || !backups) return false;
   if (copies.sftp || backups.sftp) return Boolean(copies.sftp && backups.sftp);
-  // The name of a bucket that the stack creates is only known to Terraform.
-  return copies.bucket === backups.bucket || Boolean(copies.bucket?.includes('${'));
+  return copies.bucket === backups.bucket;
 }
 
 function noCredentials() {
