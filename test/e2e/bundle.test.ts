@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 9: 08485f863d95fac040b268faff1bf19bf639b1ed4ab9da4a67e10b14a11738c4"`,
+    `"revision 10: 38b2a6ca3f5b2b7f12ecd17495bbf0720778cebae8b40aae72cf1b4272c2a2bb"`,
   );
 });
 

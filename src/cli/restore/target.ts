@@ -90,13 +90,13 @@ export function assertRebuildable(io: CommandIO, { cluster }: Target, clusterNam
 
 /**
  * Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. A bucket that the
- * stack creates has a reference as its name, and does not count: it keeps every copy for its retention by itself.
+ * stack creates has a reference in its name or endpoint, and does not count: it keeps every copy for its retention by itself.
  */
 function mayUseAgain({ synthesized }: Target, { backups }: KitDescription): boolean {
   const { copies } = synthesized.uses;
   if (!copies || !backups) return false;
   if (copies.sftp || backups.sftp) return Boolean(copies.sftp && backups.sftp);
-  return copies.bucket === backups.bucket;
+  return copies.bucket === backups.bucket && !copies.endpoint?.includes('${');
 }
 
 function noCredentials() {
