@@ -19,7 +19,11 @@ import { stackDir } from '../../terraform/synthesis.js';
 import { destinationsOf } from '../store/destination.js';
 import type { Target } from './target.js';
 
-/** Creates it on this workstation unless a shared one is prepared, and moves earlier files aside. @param entry with the shares that are to be in use */
+/**
+ * Creates it on this workstation unless a shared one is prepared, and moves earlier files aside.
+ *
+ * @param entry with the shares that are to be in use
+ */
 export async function createStore(io: CommandIO, target: Target, extract: StoreExtract, entry: EntryIn<'confirmed'>) {
   const { project, name, stack, credentialsId, credentials } = target;
   const { home } = environmentPaths(project, name);
