@@ -105,6 +105,7 @@ const OPERATIONS = {
   routine: ['certificates', 'drills', 'heal', 'health', 'reboot'],
   secrets: ['rehearse'],
   'set-up': ['backup', 'deploy', 'heal', 'routine', 'store'],
+  snapshots: ['backup', 'kits'],
   status: ['backup', 'drills', 'health'],
   store: ['backup'],
   support: ['logs', 'status'],

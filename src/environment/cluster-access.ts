@@ -117,3 +117,9 @@ async function withObservation(
   const opState = await new OpStateStore(environment.store).read();
   return { spec, observation: await withCluster(environment, spec, (access) => observe(access, spec, opState)) };
 }
+
+/** The ID of the cluster of this name whose keys the store has; undefined without one. */
+export async function confirmedClusterId({ store }: Environment, name: string): Promise<string | undefined> {
+  const entry = await new SealedStore(store, name).read();
+  return entry?.state === 'confirmed' ? entry.cluster_id : undefined;
+}

@@ -1,7 +1,7 @@
 export { type ArchivedFile, AuditArchive } from './audit-archive.js';
 export { FULL_LOG_BYTES, unarchivedAudit } from './audit-sources.js';
 export { recordBackupLogin } from './backup-login.js';
-export { observeCluster, observeWithSettings, withCluster } from './cluster-access.js';
+export { confirmedClusterId, observeCluster, observeWithSettings, withCluster } from './cluster-access.js';
 export { clusterPlatform, drain } from './cluster-platform.js';
 export { connectToCluster, type Entry, entryOf, namedEntryOf, readinessOf, untilVirtualIpIsHeld } from './endpoint.js';
 export { type EngineBinary, engineBinary } from './engine-binary.js';

@@ -1,7 +1,6 @@
 // Which machines Terraform's state has, and what happens when it has lost those that the cluster runs on.
 import { type ClusterSpec, type Observation, OpStateStore, readSpec } from '../cluster/index.js';
-import { SealedStore } from '../custody/index.js';
-import { assertCurrentStore, type Environment } from '../environment/index.js';
+import { assertCurrentStore, confirmedClusterId, type Environment } from '../environment/index.js';
 import { isSelfContained } from '../operations/destroy/remote-machines.js';
 import { deployCommand, QuorateError, RUN_VARIABLES, runOptions } from '../schema/index.js';
 import type { quorateCluster, quorateMember } from '../schema/resources/index.js';
@@ -78,14 +77,14 @@ export async function checkStateHasSlot({ config, provider }: PlanOf<typeof quor
 export async function runningClusterId({ prior, config, provider }: Context): Promise<string | undefined> {
   if (prior !== null || config.standby_of !== null || !isKnownAs<Members['members']>(config.members)) return undefined;
   if (typeof config.environment !== 'string' || typeof config.name !== 'string') return undefined;
-  const { store } = provider.environment(config.environment);
-  const established = (await new OpStateStore(store).read()).established ?? [];
+  const environment = provider.environment(config.environment);
+  const established = (await new OpStateStore(environment.store).read()).established ?? [];
   const planned = idsOf({ members: config.members });
   if (planned.length !== established.length || !planned.every((id) => established.includes(id))) return undefined;
-  const entry = await new SealedStore(store, config.name).read().catch((error: unknown) => {
+  return await confirmedClusterId(environment, config.name).catch((error: unknown) => {
     if (!isDenied(error)) throw error;
+    return undefined;
   });
-  return entry?.state === 'confirmed' ? entry.cluster_id : undefined;
 }
 
 function lostMachines(environment: string, ids: readonly string[]): QuorateError {
