@@ -49,6 +49,7 @@ import { answerHardwareCommand } from './peers/hardware-command.js';
 import { HeldKeys } from './peers/held-keys.js';
 import { keepKeys, PeerPorts } from './peers/keep-keys.js';
 import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
+import { answerAdmitCommand } from './prepare/networks.js';
 import { awaitKey, prepareMachine } from './prepare/prepare.js';
 import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
@@ -212,13 +213,14 @@ function underSystemd(layout: MachineLayout): AgentRuntime {
 const where = process.argv[2];
 if (!where) {
   process.stderr.write(
-    'The node agent is started by its machine: agent.cjs DIR | prepare | await-key KEY | hardware | entry DIR | machine | services NAME | audit-files NAME\n',
+    'The node agent is started by its machine: agent.cjs DIR | prepare | await-key KEY | admit | hardware | entry DIR | machine | services NAME | audit-files NAME\n',
   );
   process.exit(1);
 }
 // This script is CommonJS and cannot await here; a failure ends it all the same, as an unhandled rejection.
 if (where === 'prepare') void prepareMachine();
 else if (where === 'await-key') void awaitKey(process.argv[3] ?? '');
+else if (where === 'admit') void answerAdmitCommand();
 else if (where === 'hardware') void answerHardwareCommand();
 else if (where === 'entry') prepareKeepalived(process.argv[3] ?? '.');
 else if (where === 'audit-files') continueAuditFiles(process.argv[3] ?? '');

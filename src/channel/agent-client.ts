@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import * as z from 'zod';
 import {
+  type AdmittedNetworks,
   type AgentStatus,
   activeReply,
   agentStatus,
@@ -332,6 +333,11 @@ export class AgentClient extends AgentCalls {
     return snapshotManifest.parse(
       await this.call({ method: 'POST', path, body, timeoutMs: TRANSFER_TIMEOUT_MS, signal }),
     );
+  }
+
+  /** Gives the machine's packet filter these networks. @throws QuorateError `QRT-NETWORKS` if they would cut it off */
+  async admit(body: AdmittedNetworks): Promise<void> {
+    await this.call({ method: 'PUT', path: '/v1/networks', body, timeoutMs: VERIFY_TIMEOUT_MS });
   }
 
   /** The leader's recovery record for the sealed keys with this digest, if it has or can create one. */

@@ -7,7 +7,7 @@ export { hostKeyOnConsole } from './machine/console-key.js';
 export { customize } from './machine/customize.js';
 export { bakeDisk } from './machine/disk.js';
 export { CLEAN_SCRIPT, FINDINGS_SCRIPT } from './machine/hygiene.js';
-export { serviceFiles } from './machine/installed-files.js';
+export { filterNetworks, serviceFiles } from './machine/installed-files.js';
 export { type NodeProgram, nodeFile, nodeProgram } from './machine/node-runtime.js';
 export { programsIn, programsOf, runtimeFor } from './machine/programs.js';
 export { type ProgramFile, provision } from './machine/provision.js';

@@ -4,7 +4,7 @@ import type { MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
 import type { Firewall, HostProblem, MachineRecord, ServerSystem } from '../drivers/index.js';
 import type { ProgramFile } from '../image/index.js';
-import type { ClientTls } from '../schema/index.js';
+import type { AdmittedNetworks, ClientTls } from '../schema/index.js';
 import { type Architecture, type Host, type Problem, QuorateError, type StatusReport } from '../schema/index.js';
 
 /** A machine of an environment, on any site. */
@@ -188,6 +188,8 @@ export interface Hosting {
   onServer<T>(id: string, work: (system: ServerSystem) => Promise<T>, signal: AbortSignal): Promise<T>;
   /** For two minutes, leads the clients that are redirected to this node address to the machine, which has its IP address. */
   takeRedirects(id: string, from: string): Promise<void>;
+  /** Gives a node on its server's own address these networks. Nothing restarts. */
+  admitNetworks(id: string, networks: AdmittedNetworks, signal: AbortSignal): Promise<void>;
   /** Stops a node whose server has lost its address, also across reboots, and records that server's login. */
   retire(id: string, host: Host, signal: AbortSignal): Promise<void>;
   /** Stops such a node, and gives it the server's new IP address. Does nothing to one that has it. */

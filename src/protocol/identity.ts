@@ -3,6 +3,14 @@ import { environmentName, imageDigest, machineId, tcpPort } from './names.js';
 import { auditFilePath, clientListener, loopbackListener } from './server-files.js';
 import { virtualIp } from './virtual-ip.js';
 
+/** Networks (CIDR) from which operators, members and balancers may connect. */
+export const admittedNetworks = z.object({
+  operators: z.array(z.cidrv4()),
+  members: z.array(z.cidrv4()),
+  balancers: z.array(z.cidrv4()),
+});
+export type AdmittedNetworks = z.infer<typeof admittedNetworks>;
+
 /** The part of a machine's identity that its platform does not know. Nothing in it is secret. */
 export const identitySeed = z.object({
   environment: environmentName,
@@ -15,10 +23,7 @@ export const identitySeed = z.object({
     .object({
       /** The public key, as OpenSSH writes it, of the operator who made the machine. */
       operator_key: z.string().regex(/^ssh-ed25519 \S+/),
-      /** Networks (CIDR) from which operators, members and balancers may connect. */
-      operators: z.array(z.cidrv4()),
-      members: z.array(z.cidrv4()),
-      balancers: z.array(z.cidrv4()),
+      ...admittedNetworks.shape,
     })
     .optional(),
   /** The address that the nodes move among themselves; absent where clients come another way. */
@@ -63,7 +68,7 @@ export type IdentitySeed = z.infer<typeof identitySeed>;
 
 /**
  * A machine's identity. The local platform provides all of it (in `identity.json` or the user data); on a cloud the
- * machine adds what is missing from the metadata service. Nothing in it changes during the machine's life.
+ * machine adds what is missing from the metadata service. Only its networks change during the machine's life.
  */
 export const identityDocument = identitySeed.extend({
   machine_id: machineId,

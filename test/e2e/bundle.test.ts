@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 10: 38b2a6ca3f5b2b7f12ecd17495bbf0720778cebae8b40aae72cf1b4272c2a2bb"`,
+    `"revision 11: 0b28b21af742e2c0adb7d66bd6c1958f4bb64032c9dbcf3187f0fc4eb3d3d265"`,
   );
 });
 

@@ -1,6 +1,7 @@
 import { probeProtection } from '../../object-storage/s3/protection.js';
 import {
   admission,
+  admittedNetworks,
   bucketProbeRequest,
   ceremonyRequest,
   configureRequest,
@@ -32,6 +33,7 @@ import {
   unsealRequest,
   uploadedPiece,
 } from '../../protocol/index.js';
+import { admit } from '../commands/admit.js';
 import { ceremony } from '../commands/ceremony.js';
 import { configure, enrol } from '../commands/configure.js';
 import { forgetInitialization, initialization, initialize, withdrawInitialization } from '../commands/initialize.js';
@@ -152,6 +154,7 @@ function memberCommands(node: Node, change: Change): Route[] {
     { method: 'GET', path: '/v1/plugins', answer: () => builtInPlugins(node.binary, node.home.root) },
     { method: 'POST', path: '/v1/outbound', answer: (body) => testOutbound(outboundRequest.parse(body)) },
     { method: 'POST', path: '/v1/bucket/probe', answer: (body) => probeProtection(bucketProbeRequest.parse(body)) },
+    { method: 'PUT', path: '/v1/networks', answer: change((body) => admit(node, admittedNetworks.parse(body))) },
     { method: 'PUT', path: '/v1/peer-keys', answer: change((body) => takeKeys(node, peerKeys.parse(body))) },
     {
       method: 'POST',

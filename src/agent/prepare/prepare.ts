@@ -15,11 +15,10 @@ import { balancerRules, virtualIpRules } from '../entry/packet-filter.js';
 import { machineHome } from '../home.js';
 import { awaitKeyAccess } from './key-access.js';
 import { identityFromPlatform } from './metadata.js';
+import { networkRules, PUBLIC, ROOT_ENVIRONMENT } from './networks.js';
 
 const HOST_KEY = '/etc/ssh/ssh_host_ed25519_key';
 const CONSOLE = '/dev/console';
-/** Every user on the machine may read its identity. */
-const PUBLIC = 0o644;
 const PUBLIC_DIR = 0o755;
 
 /**
@@ -30,7 +29,7 @@ export async function prepareMachine(): Promise<void> {
   if (!existsSync(HOST_KEY)) run('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', HOST_KEY]);
   showHostKey();
   const identity = await identityKeptIn(machineHome().identity);
-  admit(identity);
+  filter(identity.access ? networkRules(identity.access) : []);
   shareVirtualIp(identity);
   filter([...balancerRules(identity), ...(cloudOf(identity)?.rules ?? [])]);
   tellEngine(identity);
@@ -78,13 +77,6 @@ function showHostKey(): void {
   }
 }
 
-function admit({ access }: IdentityDocument): void {
-  if (!access) return;
-  const { operators, members, balancers } = access;
-  const elements = Object.entries({ operators, members, balancers }).filter(([, networks]) => networks.length > 0);
-  filter(elements.map(([set, list]) => `add element inet quorate ${set} { ${list.join(', ')} }`));
-}
-
 function shareVirtualIp({ virtual_ip: virtualIp, address }: IdentityDocument): void {
   // For the machine's own address the rules would shut its operators out.
   if (!virtualIp || virtualIp.address === address) return;
@@ -100,7 +92,7 @@ function filter(commands: readonly string[]): void {
 
 function run(program: string, args: readonly string[]): void {
   execFileSync(program, args, {
-    env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
+    env: ROOT_ENVIRONMENT,
     stdio: ['ignore', 'inherit', 'inherit'],
   });
 }

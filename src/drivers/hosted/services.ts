@@ -2,8 +2,10 @@ import { basename, dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { endOfOutput, quotedWord } from '../../lib/index.js';
 import {
+  type AdmittedNetworks,
   hostPortOf,
   type IdentityDocument,
+  identityDocument,
   listenerOf,
   QuorateError,
   reasonOf,
@@ -142,6 +144,22 @@ sync ${root}/members.new
 mv ${root}/members.new ${root}/members
 if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/filter; fi`;
     await this.shell.run(`update the packet filter of ${this.name.id}`, script);
+  }
+
+  /** Gives its packet filter and its identity other networks. Nothing restarts. @param listed as the filter's script has them */
+  async admitNetworks(networks: AdmittedNetworks, listed: Readonly<Record<string, string>>): Promise<void> {
+    const { root, identity: file } = this.#layout;
+    const identity = identityDocument.parse(JSON.parse(await this.shell.run(`read ${this.name.id}`, `cat ${file}`)));
+    const changed = { ...identity, access: { ...identity.access, ...networks } };
+    const edits = Object.entries(listed).map(([name, list]) => `s|^of_${name}=.*|of_${name}='${list}'|`);
+    const script = `${LOCK}
+sed -i ${quotedWord(edits.join(';'))} ${root}/filter
+cp -p ${file} ${file}.new
+printf %s ${quotedWord(JSON.stringify(changed))} > ${file}.new
+sync ${root}/filter ${file}.new
+mv ${file}.new ${file}
+if systemctl --quiet is-active ${this.#unit}-filter.service; then sh ${root}/filter; fi`;
+    await this.shell.run(`update the networks of ${this.name.id}`, script);
   }
 
   /** Stops it until it is started: a boot of its server does not. */

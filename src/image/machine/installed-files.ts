@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { quotedWord } from '../../lib/index.js';
 import {
+  type AdmittedNetworks,
   AGENT_ENVIRONMENT,
   AGENT_FLAGS,
   AGENT_PROGRAM,
@@ -169,11 +170,7 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
       operators: OPERATOR_PORT,
       loopback,
     },
-    access: {
-      operators: access.operators.join(', '),
-      clients: access.balancers.join(', '),
-      members: access.members.map((network) => `${network}, `).join(''),
-    },
+    access: filterNetworks(access),
     audit,
     loopback_listener: services.loopback_listener,
     pair: certificate && [certificate, key ?? certificate].map(quotedWord).join(' '),
@@ -182,6 +179,15 @@ export async function serviceFiles(image: string, request: ServicesRequest): Pro
     unredirected: UNREDIRECTED_GID,
     proxied_from: REDIRECTED_FROM,
   });
+}
+
+/** The networks as the packet filter of a node on its server's address has them. The servers follow those of the members. */
+export function filterNetworks({ operators, balancers, members }: AdmittedNetworks) {
+  return {
+    operators: operators.join(', '),
+    clients: balancers.join(', '),
+    members: members.map((network) => `${network}, `).join(''),
+  };
 }
 
 /** The beginning of a command that runs the rest as this user, without any capability. */

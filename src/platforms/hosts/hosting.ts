@@ -15,6 +15,7 @@ import {
   ServerSystem,
   ServicesNode,
 } from '../../drivers/index.js';
+import { filterNetworks } from '../../image/index.js';
 import { hasTerminal, shared } from '../../lib/index.js';
 import { hasCode, hasPortBlock, identityDocument, ipOf, QuorateError, reasonOf } from '../../schema/index.js';
 import { missingStore, outdatedStore, readIdentity } from '../../state/index.js';
@@ -173,6 +174,11 @@ export function hostingOf(owner: ClientOwner, servers: Servers, boot: Hosting['s
       const take = (shell: HostShell) =>
         new ServicesNode(shell, { environment, id }).takeRedirects(from, machine.address);
       await servers.shell(machine, take, { patient: true });
+    },
+    admitNetworks: async (id, networks, signal) => {
+      const admit = (shell: HostShell) =>
+        new ServicesNode(shell, { environment, id }).admitNetworks(networks, filterNetworks(networks));
+      await servers.shell(await servers.known(id), admit, { signal, patient: true });
     },
     retire: async (id, host, signal) => {
       await servers.logIn(host, (shell) => new ServicesNode(shell, { environment, id }).disable(), { signal });

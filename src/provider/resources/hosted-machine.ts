@@ -14,6 +14,7 @@ import { type Deployment, defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
 import type { PlanOf } from '../framework/index.js';
 import { refuseMovedQuorum, retireMoved } from '../moved-server.js';
+import { changedNetworks, needsNewMachine } from '../networks.js';
 import { isKnownAs } from '../protocol/index.js';
 import { assertRenamed, isSameServer } from '../renamed-host.js';
 import { needsRepair, repairServer, staleNodesIn } from '../stale-nodes.js';
@@ -140,9 +141,13 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     const host = { ...config.login, address: config.host };
     await assertRenamed(hosting, prior, host, signal);
     await hosting.logIn(prior.id, host);
-    if (prior.status !== 'halted' || planned.status !== 'running') return {};
-    await repairServer(environment, hosting, host, { signal, progress });
-    await hosting.start(prior.id, signal);
+    if (prior.status === 'halted' && planned.status === 'running') {
+      await repairServer(environment, hosting, host, { signal, progress });
+      await hosting.start(prior.id, signal);
+    }
+    const networks = changedNetworks(prior.seed, config.seed);
+    if (networks && hasPortBlock(prior.address)) await hosting.admitNetworks(prior.id, networks, signal);
+    else if (networks) await (await environment.agent(prior.id)).admit(networks);
     return {};
   },
   read: async ({ provider, prior }) => {
@@ -188,6 +193,7 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
 export function planServerChange({ prior, config, replace }: PlanOf<typeof quorateHostedMachine>): Server | undefined {
   if (prior === null) return undefined;
   const { host, login, node_addresses: addresses } = config;
+  if (needsNewMachine(prior.seed, config.seed)) replace('seed');
   if (isKnownAs<string[]>(addresses) && !addresses.includes(prior.address)) replace('node_addresses');
   const server = { host, login, node_addresses: addresses };
   if (isKnownAs<Server>(server) && isSameServer(prior, server)) return server;

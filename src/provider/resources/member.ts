@@ -2,11 +2,13 @@ import { OpStateStore, readPause } from '../../cluster/index.js';
 import { drain, type Environment, enrol } from '../../environment/index.js';
 import { concludeDissolution } from '../../operations/destroy/dissolve.js';
 import { isRemote } from '../../platforms/index.js';
-import { quorateMember } from '../../schema/resources/index.js';
+import { type ConfigOf, quorateMember } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { checkStateHasSlot } from '../lost-state.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
 import { waitUntilSaveIsDue } from '../unsaved-machine.js';
+
+type Config = ConfigOf<(typeof quorateMember)['attributes']>;
 
 /** The enrollment of a machine: our signer certifies the machine's own key for what the machine is. */
 export const member = defineResource(quorateMember).handledBy({
@@ -23,6 +25,7 @@ export const member = defineResource(quorateMember).handledBy({
     try {
       await client.meet(config.machine_id, signal);
       await enrol(environment, config);
+      await admit(environment, config);
     } catch (error) {
       // Terraform keeps nothing of a failed enrollment, so nobody would release the machine before its end.
       await client.abandon(config.machine_id).catch(() => undefined);
@@ -41,6 +44,7 @@ export const member = defineResource(quorateMember).handledBy({
       await client.start(config.machine_id, signal);
     }
     await enrol(environment, config);
+    await admit(environment, config);
     return {};
   },
   read: async ({ provider, prior, warn }) => {
@@ -70,6 +74,10 @@ export const member = defineResource(quorateMember).handledBy({
     await concludeDissolution(environment, signal);
   },
 });
+
+async function admit(environment: Environment, { machine_id, networks }: Config): Promise<void> {
+  if (networks) await (await environment.agent(machine_id)).admit(networks);
+}
 
 /** Whether a machine that has stopped may run again: not while people hold the cluster, or when it has gone on without it. */
 async function mayStart({ store }: Environment, id: string): Promise<boolean> {

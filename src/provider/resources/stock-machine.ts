@@ -5,13 +5,15 @@ import { QuorateError, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { quorateStockMachine } from '../../schema/resources/index.js';
 import { defineResource } from '../deployment.js';
 import { noteEndpoint } from '../first-deploy.js';
+import { changedNetworks, needsNewMachine } from '../networks.js';
 import { assertMayStop, isStillWanted } from '../stop-guard.js';
 import { tellMonitoring } from '../tell-monitoring.js';
 
 /** Sets another provider's server up. Terraform destroys the server only after this resource, which guards it. */
 export const stockMachine = defineResource(quorateStockMachine).handledBy({
-  plan: async ({ prior, config, provider, warn }) => {
+  plan: async ({ prior, config, provider, replace, warn }) => {
     noteEndpoint(provider, config.environment, config.identity);
+    if (prior && needsNewMachine(prior.identity, config.identity)) replace('identity');
     if (prior === null || config.generation !== prior.generation || config.server_id === prior.server_id) return;
     const environment = provider.environment(prior.environment);
     const isRunning = async () => (await (await environment.platformClient()).state(prior.id)) === 'running';
@@ -30,6 +32,11 @@ export const stockMachine = defineResource(quorateStockMachine).handledBy({
     provider.run.created.add(config.generation);
     await tellMonitoring(environment, warn);
     return { id: config.generation };
+  },
+  update: async ({ provider, prior, config }) => {
+    const networks = changedNetworks(prior.identity, config.identity);
+    if (networks) await (await provider.environment(prior.environment).agent(prior.id)).admit(networks);
+    return {};
   },
   read: async () => ({}),
   delete: async ({ provider, prior, signal, warn }) => {

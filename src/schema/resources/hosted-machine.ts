@@ -6,7 +6,7 @@ import { machineStatus } from './machine.js';
 
 const fixed = { requiresReplace: true };
 
-/** A machine inside a server that exists already. Only the server's name and login can change during its life. */
+/** A machine inside a server that exists already. Only its networks, and the server's name and login, can change during its life. */
 export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A machine on an existing server.', {
   environment: fixedEnvironment,
   slot: required(z.string(), {
@@ -36,8 +36,8 @@ export const quorateHostedMachine = resourceSchema('quorate_hosted_machine', 'A 
     description: 'What that certificate is verified with before the machine is created.',
   }),
   seed: required(z.string(), {
-    ...fixed,
-    description: 'JSON with the networks that may connect (`access`), and what else it has to know when it boots.',
+    description:
+      'JSON with the networks that may connect (`access`), and what else it has to know when it boots. Only a change of the rest replaces it.',
   }),
   id: computed(machineId, { description: 'Identity of this machine object, never used again.' }),
   address: computed(z.string(), { description: 'Its own address.' }),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { imageDigest, machineId, serverName } from '../../protocol/index.js';
+import { admittedNetworks, imageDigest, machineId, serverName } from '../../protocol/index.js';
 import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
 /** The enrollment of one machine: host key pinned, certificate signed, runtime configuration delivered. */
@@ -20,6 +20,9 @@ export const quorateMember = resourceSchema('quorate_member', 'A machine enrolle
   cluster_name: required(z.string(), { description: 'Name of the cluster, a name in every certificate.' }),
   balancer_address: optional(z.string(), { description: 'Address of the balancer, a name in the certificate.' }),
   names: optional(z.array(serverName), { description: 'Further names of the cluster that the certificate carries.' }),
+  networks: optional(admittedNetworks, {
+    description: "What the machine's packet filter admits, where no resource of Quorate's declares the machine.",
+  }),
   id: computed(machineId, { description: 'The machine that is enrolled.' }),
   enrolled: computed(z.boolean(), { description: 'Whether the machine holds a valid certificate.' }),
 });

@@ -28,9 +28,8 @@ export const quorateStockMachine = resourceSchema(
     image: required(imageDigest, { ...fixed, description: 'The same as in the quorate_generation.' }),
     architecture: optional(architecture, { ...fixed, description: 'Architecture of the image; amd64 by default.' }),
     identity: required(z.string(), {
-      ...fixed,
       description:
-        'JSON: under `access` the networks of `operators`, `members` and `balancers`; settings of the entry.',
+        'JSON: under `access` the networks of `operators`, `members` and `balancers`, which change in place; settings of the entry.',
     }),
     packages: optional(z.array(z.string().regex(/^[a-z0-9][a-z0-9.+-]+$/, 'expected the name of a Debian package')), {
       ...fixed,

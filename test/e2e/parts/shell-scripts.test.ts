@@ -20,6 +20,7 @@ import { swapRisks } from '../../../src/drivers/hosted/swap.js';
 import { bootScriptOf, unitOf } from '../../../src/drivers/hosted/unit.js';
 import { auditOnServer } from '../../../src/environment/backup-login.js';
 import { openEnvironment } from '../../../src/environment/index.js';
+import { filterNetworks } from '../../../src/image/index.js';
 import { installedFiles, serviceFiles } from '../../../src/image/machine/installed-files.js';
 import { provision } from '../../../src/image/machine/provision.js';
 import { downloadOn, runOn } from '../../../src/image/machine/remote.js';
@@ -143,12 +144,15 @@ async function examineServer(shell: HostShell): Promise<void> {
   );
 }
 
+const ADMITTED = { operators: NETWORKS, members: [], balancers: NETWORKS };
+
 async function operateNodes(shell: HostShell): Promise<void> {
   const [node, container] = [new ServicesNode(shell, NAME), new HostedMachine(shell, NAME)];
   shell.spawn(tunnelScript('prod', [NAME.id]));
   await settle(
     ...[node.prepare(IDENTITY), node.provideNft(), node.install([{ path: '/etc/unit', content: PATH }])],
     ...[node.admit([IP]), node.holdClients(true), node.holdClients(false), node.takeRedirects(ADDRESS, ADDRESS)],
+    node.admitNetworks(ADMITTED, filterNetworks(ADMITTED)),
     ...[node.disable(), node.readdress(IP, '192.0.2.2'), hasIp(shell, IP)],
     ...[container.prepare(IDENTITY, IP), container.receive('package.json', SUM)],
     ...[node, container].flatMap((one) => [one.start(), one.mark('id'), one.stop({ power: true }), one.wipe()]),

@@ -22,9 +22,11 @@ locals {
     port      = 8200
     node_port = 8200
   }
+  # A change of this replaces the machines. Their networks change in place.
+  from_birth = merge({}, [for virtual in [var.entry.virtual] : { virtual_ip = local.virtual_ip } if virtual]...)
   identity = jsonencode(merge(
     { access = { operators = var.operators, members = var.members, balancers = var.clients } },
-    [for virtual in [var.entry.virtual] : { virtual_ip = local.virtual_ip } if virtual]...
+    local.from_birth
   ))
 }
 
@@ -107,7 +109,7 @@ output "generations" {
       environment = var.environment
       zone        = zone
       image       = quorate_image.image.digest
-      settings    = sha256(jsonencode([local.identity, local.packages, var.server_arguments]))
+      settings    = sha256(jsonencode([local.from_birth, local.packages, var.server_arguments]))
     }
   }
   # User data holds the operator's public key.

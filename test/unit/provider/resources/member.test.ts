@@ -28,6 +28,7 @@ const enrolment = (machine_id: string) => ({
   cluster_name: 'vault',
   balancer_address: '127.64.206.8',
   names: null,
+  networks: null,
   id: machine_id,
   enrolled: true,
 });
