@@ -9,12 +9,13 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const OUTPUT = join(root, 'docs', 'aws-network.svg');
 const { resource } = JSON.parse(readFileSync(join(root, 'test/unit/stacks/golden/prod.json'), 'utf8'));
 
-const all = (type) => Object.entries(resource[type] ?? {});
-const idOf = (reference = '') => /\.(\w+)\.id\}/.exec(reference)?.[1] ?? '';
+const all = (type) =>
+  Object.entries(resource[type] ?? {}).map(([name, block]) => [name.replace(/^quorate_/, ''), block]);
+const idOf = (reference = '') => /\.quorate_(\w+)\.id\}/.exec(reference)?.[1] ?? '';
 const quoted = (text) => JSON.stringify(text);
 
 /** The slots, each with its subnet. */
-const slots = Object.entries(resource.aws_instance.machines.for_each);
+const slots = Object.entries(resource.aws_instance.quorate_machines.for_each);
 const subnets = all('aws_subnet').map(([name, { availability_zone, cidr_block }]) => {
   const here = slots.filter(([, subnet]) => idOf(subnet) === name).map(([slot]) => slot);
   const machines = here.map((slot) => `machine_${slot} [class="engine", label=<<B>machine ${slot}</B>>];`).join('\n');
@@ -55,7 +56,7 @@ const DOT = `digraph network {
   edge [fontname="Helvetica", fontsize=10, arrowsize=0.7];
   ${[...outside].map((from) => `${quoted(from)} [style="rounded,dashed"];`).join('\n')}
   subgraph cluster_vpc {
-    style="rounded"; label=<<B>VPC ${resource.aws_vpc.network.cidr_block}: no gateway of any kind</B>>;
+    style="rounded"; label=<<B>VPC ${resource.aws_vpc.quorate_network.cidr_block}: no gateway of any kind</B>>;
     balancer [label=<<B>network load balancer</B><BR/><FONT POINT-SIZE="10">internal, TLS passed through</FONT>>];
     subgraph cluster_members {
       style="rounded,dashed"; label=<<B>the machines, ${among} among each other</B>>;

@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 
 const PACKAGE = '@cdktf/provider-aws';
+/** The bindings of CDK Terrain, which have the same modules and classes. */
+const OF_FORK = '@cdktn/provider-aws';
 const NAMESPACE = 'on-demand-aws';
 
 const { peerDependencies } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
@@ -10,7 +12,7 @@ const { peerDependencies } = JSON.parse(readFileSync(new URL('../../package.json
 export const onDemandAws = {
   name: NAMESPACE,
   setup(build) {
-    const filter = new RegExp(`^${PACKAGE}/`);
+    const filter = new RegExp(`^(${PACKAGE}|${OF_FORK})/`);
     build.onResolve({ filter }, ({ path, kind, importer }) =>
       kind === 'require-call'
         ? { path, external: true }
@@ -37,15 +39,21 @@ function gettersOf(path, names) {
   const command = `npm install ${PACKAGE}@${/\d+/.exec(peerDependencies[PACKAGE])}`;
   return `
     const load = (name) => {
-      try {
-        return require(${JSON.stringify(path)})[name];
-      } catch (error) {
-        if (error.code !== 'MODULE_NOT_FOUND') throw error;
-        const message = 'Platform.aws needs the package ${PACKAGE}, which is not installed. Run \`${command}\`.';
-        throw Object.assign(new Error(message), { code: 'AWS_BINDINGS_MISSING' });
-      }
+      ${[path, path.replace(PACKAGE, OF_FORK)].map(attempt).join('')}
+      const message = 'Platform.aws needs the package ${PACKAGE}, which is not installed. Run \`${command}\`. With CDK Terrain, install cdktn and ${OF_FORK} instead.';
+      throw Object.assign(new Error(message), { code: 'AWS_BINDINGS_MISSING' });
     };
     for (const name of ${JSON.stringify(names)}) {
       Object.defineProperty(exports, name, { enumerable: true, get: () => load(name) });
     }`;
+}
+
+/** A bundler accepts a missing package only where its `require` is in a `try` block. */
+function attempt(path) {
+  return `
+      try {
+        return require(${JSON.stringify(path)})[name];
+      } catch (error) {
+        if (error.code !== 'MODULE_NOT_FOUND') throw error;
+      }`;
 }

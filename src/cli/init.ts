@@ -19,6 +19,7 @@ import { generateOperatorKey } from './init/holders.js';
 import { packageManagerOf } from './init/package-manager.js';
 import {
   FORK,
+  forkedPackages,
   hasQuorate,
   install,
   missingPackages,
@@ -118,7 +119,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
   const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
-  const specs = missingPackages(forked ?? known, { ...target?.packages, ...(forked && FORK) });
+  const specs = missingPackages(forked ?? known, forked ? forkedPackages(target?.packages) : target?.packages);
   const obstacle = exists(workflow.path) ? null : obstacleInCi(known);
   const needsQuorate = obstacle === 'git' || (target !== undefined && !hasQuorate(cwd, known));
 

@@ -14,6 +14,8 @@ import {
 } from '../schema/index.js';
 import { authMethodsOf } from './auth-method.js';
 import { autopilotOf } from './autopilot.js';
+import type { AwsResources, Connections } from './aws/handles.js';
+import type { AzureResources, GoogleResources } from './cloud/handles.js';
 import type { ClusterResource } from './cluster-resource.js';
 import { engineOptionsOf } from './engine-options.js';
 import { nonVoterZonesOf } from './followers.js';
@@ -21,11 +23,13 @@ import type { HaClusterProps } from './ha-cluster-props.js';
 import { hookOf } from './hook.js';
 import { baseSystemOf, imageOptions } from './image.js';
 import { QuorateCluster } from './l1/index.js';
+import { loginHostOf } from './login-host.js';
+import { offerToLogins } from './logins/needs.js';
 import { MEMBERS } from './members.js';
 import { CLUSTER_OPTIONS } from './options/cluster.js';
 import { withOptionWarnings } from './options/unknown.js';
 import { pinned } from './pinned.js';
-import type { ImageProps } from './placement.js';
+import type { Handles, ImageProps } from './placement.js';
 import type { Platform } from './platform.js';
 import { catalogueOf } from './plugins.js';
 import { policiesOf } from './policies.js';
@@ -56,6 +60,7 @@ export class HaCluster extends Construct {
   readonly url: string;
   /** The resource `quorate_cluster`, for references and overrides. */
   readonly cluster: ClusterResource;
+  readonly #handles: Partial<Handles>;
 
   constructor(scope: Construct, id: string, props: HaClusterProps) {
     super(scope, id);
@@ -63,9 +68,37 @@ export class HaCluster extends Construct {
     refuseSecond(this);
     const declared = withOptionWarnings(this, 'HaCluster', props, CLUSTER_OPTIONS, () => this.#declare(id, props));
     [this.address, this.url, this.cluster] = [declared.address, declared.url, declared.cluster];
+    this.#handles = declared.handles;
+    offerToLogins(this, loginHostOf(props, declared));
   }
 
-  #declare(id: string, props: HaClusterProps): Pick<HaCluster, 'address' | 'url' | 'cluster'> {
+  /** Who may connect to a cluster on AWS. @throws Error on other platforms, which have the option `clients` */
+  get connections(): Connections {
+    return this.#handle('connections', 'Platform.aws; elsewhere, list networks in the option clients');
+  }
+
+  /** What `Platform.aws` has declared. @throws Error on other platforms, and in a rehearsal */
+  get aws(): AwsResources {
+    return this.#handle('aws', 'Platform.aws, and no rehearsal');
+  }
+
+  /** What `Platform.azure` has declared. @throws Error on other platforms, and in a rehearsal */
+  get azure(): AzureResources {
+    return this.#handle('azure', 'Platform.azure, and no rehearsal');
+  }
+
+  /** What `Platform.google` has declared. @throws Error on other platforms, and in a rehearsal */
+  get google(): GoogleResources {
+    return this.#handle('google', 'Platform.google, and no rehearsal');
+  }
+
+  #handle<Name extends keyof Handles>(name: Name, needs: string): Handles[Name] {
+    const handle = this.#handles[name];
+    if (handle === undefined) throw new Error(`${this.node.path}: the property ${name} needs ${needs}`);
+    return handle;
+  }
+
+  #declare(id: string, props: HaClusterProps) {
     const rehearsal = runOptions(process.env).rehearsal;
     const stack = TerraformStack.of(this);
     const environment = environmentOf(stack, rehearsal);
@@ -181,7 +214,13 @@ export class HaCluster extends Construct {
     });
     cluster.addOverride('members', MEMBERS);
     const url = clientTls?.url ?? `https://${names[0] ?? address}:${port}`;
-    return { address, url, cluster: pinned(cluster, 'cluster') };
+    return {
+      address,
+      url,
+      cluster: pinned(cluster, 'cluster'),
+      handles: placement.handles ?? {},
+      egress: placement.egress,
+    };
   }
 }
 

@@ -2,20 +2,31 @@ export { Audit, type AuditBucketProps, type AuditServerProps } from './audit.js'
 export type { AuthMethodProps } from './auth-method.js';
 export type { AutopilotProps } from './autopilot.js';
 export type {
+  AwsBucket,
+  AwsLoadBalancer,
+  AwsNetwork,
   AwsPlatform,
   AwsPlatformProps,
+  AwsResource,
+  AwsResources,
+  AwsRole,
   BuilderProps,
+  Connections,
   FurtherEndpoint,
   Network,
+  PeerConstruct,
+  PeerLike,
   PresentEndpoint,
   PublicBalancerProps,
   ReachProps,
   SnapshotCopiesProps,
   VolumeProps,
 } from './aws/index.js';
+export { Peer } from './aws/index.js';
 export type { AzurePlatform } from './azure/platform.js';
 export type { AzurePlatformProps } from './azure/props.js';
 export { Certificate, type CertificateProps, type ProxyCertificateProps } from './certificate.js';
+export type { AzureResources, GoogleResources } from './cloud/handles.js';
 export type { CloudPlatformProps } from './cloud/props.js';
 export { storeStateWith } from './configuration-state.js';
 export { Custody, type PgpCustodyProps, type ShareProps } from './custody.js';
@@ -47,10 +58,21 @@ export type {
 export type { MachineImageProps, ProvisioningStepProps } from './image.js';
 export type { LocalPlatform, LocalPlatformProps } from './local/platform.js';
 export { Administrators, type AdministratorsProps, administratorsOf } from './logins/administrators.js';
+export { Application, type ApplicationProps } from './logins/application.js';
+export { AwsLogin } from './logins/aws.js';
 export { GitHubLogin, GitLabLogin } from './logins/ci.js';
 export { checkIssuerBefore } from './logins/issuer-check.js';
 export { KubernetesLogin } from './logins/kubernetes.js';
+export {
+  type GitHubJobProps,
+  type GitLabJobProps,
+  type IssuerProps,
+  type KubernetesPodProps,
+  Login,
+} from './logins/login.js';
 export type {
+  AwsLoginProps,
+  AwsRoleProps,
   GitHubLoginProps,
   GitHubRoleProps,
   GitLabLoginProps,

@@ -2,7 +2,9 @@ import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import type { ClientTls } from '../schema/index.js';
 import type { Audit } from './audit.js';
+import type { AwsResources, Connections } from './aws/handles.js';
 import type { Certificate } from './certificate.js';
+import type { AzureResources, GoogleResources } from './cloud/handles.js';
 import type { Custody } from './custody.js';
 import type { QuorateCluster, QuorateImage } from './l1/index.js';
 import type { SnapshotStorage } from './object-storage.js';
@@ -81,6 +83,18 @@ export interface Placement {
   readonly hosts?: ClusterProps['hosts'];
   /** Resources that have to exist before the cluster can be set up. */
   readonly dependsOn: TerraformResource[];
+  /** Only in a cloud, whose nodes reach nothing by default: its region on AWS, and whether they reach the internet. */
+  readonly egress?: { readonly awsRegion?: string; readonly isOpen: boolean } | undefined;
+  /** What the rest of the stack can use. @default nothing */
+  readonly handles?: Partial<Handles>;
+}
+
+/** @internal */
+export interface Handles {
+  readonly connections: Connections;
+  readonly aws: AwsResources;
+  readonly azure: AzureResources;
+  readonly google: GoogleResources;
 }
 
 /** Where the machines run. Create one with a factory of `Platform`, for example `Platform.local()`. */

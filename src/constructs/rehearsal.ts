@@ -35,7 +35,12 @@ export class RehearsalPlatform implements Platform {
 
   place(scope: Construct, { seal, ...request }: PlacementRequest): Placement {
     const placement = this.#local.place(scope, { ...request, seal: seal?.type === 'shamir' ? seal : undefined });
-    return { ...placement, storage: null };
+    // Its machines admit only this host.
+    return {
+      ...placement,
+      storage: null,
+      handles: { connections: { allowFrom: () => undefined, allowOutboundHttps: () => undefined } },
+    };
   }
 }
 

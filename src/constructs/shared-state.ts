@@ -1,14 +1,6 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import {
-  Aspects,
-  HttpBackend,
-  type HttpBackendConfig,
-  LocalBackend,
-  TerraformBackend,
-  TerraformLocal,
-  type TerraformStack,
-} from 'cdktf';
+import { Aspects, HttpBackend, type HttpBackendConfig, TerraformBackend, TerraformLocal, TerraformStack } from 'cdktf';
 import { Construct } from 'constructs';
 import * as z from 'zod';
 import { BACKEND_OVERRIDE } from '../schema/index.js';
@@ -18,6 +10,15 @@ import { serveStateToCdktf } from './state-server.js';
 import { forgetBackend, onSynthesis } from './synthesis.js';
 
 const context = z.object({ states: z.record(z.string(), z.unknown()) });
+
+/** Has no address at which another stack could read it. */
+class ServedBackend extends HttpBackend {
+  override getRemoteStateDataSource(scope: Construct, _name: string, fromStack: string): never {
+    throw new Error(
+      `${TerraformStack.of(scope).node.id} uses an attribute from ${fromStack}, whose shared state only that stack can read: write the value as text, or give ${fromStack} a remote backend`,
+    );
+  }
+}
 
 /**
  * Replaces the local backend of a stack whose state `quorate store move` has moved. Its `http` backend has no address:
@@ -32,14 +33,14 @@ export function useSharedState(scope: Construct, stack: TerraformStack): void {
     visit: (node) => {
       if (node !== stack) return;
       for (const backend of stack.node.findAll().filter(TerraformBackend.isBackend)) {
-        if (!(backend instanceof LocalBackend)) {
+        if (!('local' in backend.toTerraform().terraform.backend)) {
           throw new Error(
             `${name} has both a remote backend and an entry in context.quorate.states of cdktf.json. Remove one of them`,
           );
         }
         backend.node.scope?.node.tryRemoveChild(backend.node.id);
       }
-      new HttpBackend(stack, { username: 'quorate' } as HttpBackendConfig);
+      new ServedBackend(stack, { username: 'quorate' } as HttpBackendConfig);
     },
   });
   onSynthesis(new Construct(scope, 'shared-state'), (dir) => {

@@ -135,7 +135,9 @@ export interface ImageAccount extends Account {
 }
 
 /** What a stack needs of the account; `subnet_ids` is null while the stack's own subnets do not exist yet. */
-export type PreflightRequest = Readonly<Omit<ConfigOf<(typeof quoratePreflight)['attributes']>, 'subnet_ids'>> & {
+export type PreflightRequest = Readonly<
+  Omit<ConfigOf<(typeof quoratePreflight)['attributes']>, 'subnet_ids' | 'taken_addresses'>
+> & {
   readonly subnet_ids: readonly string[] | null;
 };
 

@@ -115,6 +115,8 @@ export const change = z.object({
   protected: z.boolean(),
   /** Which of both: `protected` or, for example, `holds data`. Only for what is destroyed; absent in older reviews. */
   stake: safeText.optional(),
+  /** True when a finding about an application says all that matters about it; absent otherwise. */
+  summarized: z.literal(true).optional(),
   attributes: z.array(attributeChange),
   unchanged: z.array(z.object({ path: safeText, value: safeText })),
   /** Attributes that were left out because there were too many. */

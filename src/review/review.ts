@@ -21,6 +21,7 @@ import { headlineOf } from './verdict/headline.js';
 import { judge, WEIGHT } from './verdict/index.js';
 import type { Offline } from './verdict/offline.js';
 import { Surroundings } from './verdict/security/surroundings.js';
+import { applicationGains } from './verdict/vault/applications.js';
 
 /** What a review takes into account besides the plan. */
 export interface ReviewOptions {
@@ -84,7 +85,8 @@ export function reviewPlan(plan: PlanDocument, options: ReviewOptions = {}): Rev
   const all = [...judged.findings, ...ofEdits].sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]);
   const findings = acknowledge(all, options.acknowledgements ?? [], environment, now, masker);
   const named = (item: Reviewed) => described(item, around, masker);
-  const changes = items.map(named);
+  const summarized = new Set(applicationGains(items, around).flatMap(({ explained }) => explained));
+  const changes = items.map((item) => ({ ...named(item), ...(summarized.has(item) && { summarized: true as const }) }));
   const driftMoves = drift.relevant.filter(({ change }) => change.kind === 'move').length;
   const inItems = countChanges(items);
   const counted: Counts = {

@@ -16,3 +16,9 @@ export const STACK_UNLOCK = 'TF_VAR_quorate_environment';
  * a script cannot apply a configuration stack unchecked.
  */
 export const EXEC_ENVIRONMENT = 'QUORATE_EXEC_ENVIRONMENT';
+
+/** The variable of a configuration stack in which `quorate exec` passes the ID of the cluster. */
+export const CLUSTER_ID_VARIABLE = 'quorate_cluster_id';
+
+/** Begins the name of the policy of an `Application`. */
+export const APPLICATION_PREFIX = 'application-';

@@ -1,6 +1,7 @@
 export * from '../protocol/index.js';
 export * from './address-range.js';
 export * from './address-set.js';
+export { ADDRESS_PREFIX } from './addresses.js';
 export * from './administrators.js';
 export * from './agent-program.js';
 export * from './authority.js';
@@ -16,6 +17,7 @@ export * from './membership-plan.js';
 export { upgradeDocument } from './migrations/documents.js';
 export { type Format, upgrade } from './migrations/format.js';
 export { stateFormat } from './migrations/resources.js';
+export { partitionOf } from './partition.js';
 export * from './plugin.js';
 export * from './release-data.js';
 export { terraformToolOf } from './resources/provider.js';

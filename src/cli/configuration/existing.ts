@@ -72,6 +72,8 @@ const FINDERS: Readonly<Record<string, Finder>> = {
   vault_policy: async (client, { attributes: { name } }) =>
     (await client.policies.get(text(name))) === null ? undefined : { id: name },
   vault_approle_auth_backend_role: atPath('auth/{backend}/role/{role_name}'),
+  vault_aws_auth_backend_client: atPath('auth/{backend}/config/client'),
+  vault_aws_auth_backend_role: atPath('auth/{backend}/role/{role}'),
   vault_jwt_auth_backend_role: atPath('auth/{backend}/role/{role_name}'),
   vault_kubernetes_auth_backend_config: atPath('auth/{backend}/config'),
   vault_kubernetes_auth_backend_role: atPath('auth/{backend}/role/{role_name}'),

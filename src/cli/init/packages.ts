@@ -22,6 +22,11 @@ const PACKAGES = {
 /** CDK Terrain under the name of the project that it forked, so that Quorate and the provider bindings import it. */
 export const FORK = { cdktf: 'npm:cdktn@0.24.0', constructs: '~10.6.0' } as const;
 
+/** The packages of a project with the fork: it has its own bindings for AWS, which import it by its own name. */
+export function forkedPackages({ '@cdktf/provider-aws': aws, ...others }: Readonly<Record<string, string>> = {}) {
+  return { ...others, ...FORK, ...(aws && { cdktn: '0.24.0', '@cdktn/provider-aws': '^25.7.0' }) };
+}
+
 /**
  * Declares the fork in package.json. npm also needs an override, because the provider bindings ask for cdktf 0.21.
  *

@@ -3,7 +3,7 @@ import { endpointUrl } from '../../cluster/index.js';
 import { EngineClient } from '../../engine/index.js';
 import { entryOf, publishAuthorities } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
-import { EXEC_ENVIRONMENT, STACK_UNLOCK } from '../../schema/index.js';
+import { CLUSTER_ID_VARIABLE, EXEC_ENVIRONMENT, STACK_UNLOCK } from '../../schema/index.js';
 import type { Deployed } from '../day-two.js';
 import { clientEntry, clientVariables } from '../env.js';
 import { forwardPort } from './forward.js';
@@ -11,6 +11,7 @@ import { NO_TOKEN, TOKEN_VARIABLES } from './token-origin.js';
 
 /** How long the clients' endpoint may take to answer before SSH is used instead. */
 const DIRECT_MS = 1_500;
+const FORWARDED_MS = 15_000;
 
 /** Clients prefer an agent's address to the cluster's, and would send it the token. */
 const OF_OTHER_CLUSTERS = ['VAULT_AGENT_ADDR', 'BAO_AGENT_ADDR', STACK_UNLOCK];
@@ -37,11 +38,12 @@ export async function withSession<T>(io: CommandIO, target: Target, use: (sessio
   const clientAt = ({ address, servername }: typeof direct) =>
     new EngineClient({ address, tls: { ca, ...(servername && { servername }) } });
   // Opening the platform logs in to its servers, which may ask for a password.
-  const isReached = direct.address.startsWith('https:') && (await answers(clientAt(direct)));
+  const reached = direct.address.startsWith('https:') ? await clusterIdAt(clientAt(direct), DIRECT_MS) : undefined;
   const forwarded =
-    !isReached && (await environment.platformClient()).dialEngine !== null
+    reached === undefined && (await environment.platformClient()).dialEngine !== null
       ? await forwardPort(io, { environment, spec, entry: await entryOf(environment, spec) }, 0)
       : undefined;
+  const clusterId = reached ?? (await clusterIdAt(clientAt(forwarded ?? direct), forwarded ? FORWARDED_MS : DIRECT_MS));
   const client = clientAt(forwarded ?? direct);
   const env = {
     ...without(withoutTokens(io.env), OF_OTHER_CLUSTERS),
@@ -51,6 +53,7 @@ export async function withSession<T>(io: CommandIO, target: Target, use: (sessio
     // With this a stack can refuse any cluster but its own.
     [EXEC_ENVIRONMENT]: name,
     TF_VAR_quorate_endpoint: endpointUrl(spec) ?? '',
+    [`TF_VAR_${CLUSTER_ID_VARIABLE}`]: clusterId ?? '',
   };
   try {
     return await use({ ...target, io, client, env });
@@ -68,11 +71,13 @@ function without(env: NodeJS.ProcessEnv, names: readonly string[]): NodeJS.Proce
   return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)));
 }
 
-async function answers(client: EngineClient): Promise<boolean> {
+/** Undefined unless an unsealed node answers. Closes the client. */
+async function clusterIdAt(client: EngineClient, deadlineMs: number): Promise<string | undefined> {
   try {
-    return !(await client.sealStatus({ deadlineMs: DIRECT_MS })).sealed;
+    const { sealed, cluster_id = '' } = await client.sealStatus({ deadlineMs });
+    return sealed ? undefined : cluster_id;
   } catch {
-    return false;
+    return undefined;
   } finally {
     await client.close();
   }

@@ -5,23 +5,30 @@ import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { PORTS } from '../../schema/index.js';
 import { pinned } from '../pinned.js';
+import { nameOf, Peer, type PeerLike, peerOf } from './peer.js';
 import type { ReachProps } from './platform-props.js';
 
 const SSH = 22;
 const DNS = 53;
 const HTTPS = 443;
 
-/** The other end of a connection: another security group, a network, or a prefix list of AWS. */
-type Peer = { readonly group: SecurityGroup } | { readonly cidr: string } | { readonly prefixList: string };
+/** The other end of a rule. The whole internet is no {@link Peer}. */
+type End = Pick<Peer, 'kind' | 'value'>;
+const ANYWHERE: End = { kind: 'network', value: '0.0.0.0/0' };
+const FIELDS = { network: 'cidrIpv4', securityGroup: 'referencedSecurityGroupId', prefixList: 'prefixListId' } as const;
 
 /** The security groups and their rules. Without a rule, a group admits nothing and reaches nothing. */
 export class Access {
   readonly members: SecurityGroup;
   readonly balancer: SecurityGroup;
   readonly endpoints: SecurityGroup;
-  /** All rules. Machines depend on them: they need the network from boot until they have left the cluster. */
+  /** Machines depend on these rules: they need the network from boot until they have left the cluster. */
   readonly rules: TerraformResource[] = [];
   readonly #scope: Construct;
+  /** The admitted clients and their rules, by their names. */
+  readonly #clients = new Map<string, { readonly peer: Peer; readonly rules: readonly TerraformResource[] }>();
+  /** The name of the client that is admitted only as long as the stack names none. */
+  #byDefault: string | undefined;
   readonly #group: (name: string, description: string) => SecurityGroup;
 
   /** @param entrance how clients come in: see the load balancer */
@@ -49,23 +56,68 @@ export class Access {
 
   /** Lets operators (deploys and commands) in from these networks: SSH to agents, TLS to engines and probes. */
   admitOperators(networks: readonly string[]): void {
-    networks.forEach((cidr, index) => {
+    [...new Set(networks)].forEach((cidr, index) => {
+      const peer = Peer.network(cidr);
       for (const [name, port] of [
         ['ssh', SSH],
         ['api', PORTS.api],
         ['probe', PORTS.probe],
       ] as const) {
-        this.#ingress(`operators_${name}_${index + 1}`, this.members, { cidr }, port);
+        const named = this.#named(`operators_${name}`, peer, index);
+        this.rules.push(this.#ingress(named, this.members, peer, port));
       }
     });
   }
 
-  /** Lets clients in from these networks: to the load balancer, and to nodes that another node redirects them to. */
-  admitClients(networks: readonly string[]): void {
-    networks.forEach((cidr, index) => {
-      this.#ingress(`clients_${index + 1}`, this.balancer, { cidr }, this.entrance.port);
-      this.#ingress(`clients_redirected_${index + 1}`, this.members, { cidr }, PORTS.redirected);
+  /**
+   * Lets the clients of the platform's options in.
+   *
+   * @param given undefined for the whole VPC, until {@link allowFrom} is called
+   * @param operators they are clients too: deploys measure writes, and people log in
+   */
+  admitClients(given: readonly PeerLike[] | undefined, vpcCidr: string, operators: readonly string[]): void {
+    const clients = [...new Set([...(given ?? [vpcCidr]), ...operators])];
+    clients.forEach((client, index) => {
+      const { rules } = this.#admit(peerOf(client), index);
+      if (operators.some((cidr) => cidr === client)) this.rules.push(...rules);
     });
+    if (given === undefined && !operators.includes(vpcCidr)) this.#byDefault = nameOf(peerOf(vpcCidr), this.#scope);
+  }
+
+  allowFrom(clients: readonly PeerLike[]): void {
+    const peers = clients.map(peerOf);
+    if (this.#byDefault !== undefined) {
+      for (const { node } of this.#clients.get(this.#byDefault)?.rules ?? []) this.#scope.node.tryRemoveChild(node.id);
+      this.#clients.delete(this.#byDefault);
+      this.#byDefault = undefined;
+    }
+    for (const peer of peers) this.#admit(peer, null);
+  }
+
+  /** What the machines' packet filters admit for the clients. Only AWS knows the addresses of a group or a list. */
+  clientNetworks(): string[] {
+    const peers = [...this.#clients.values()].map(({ peer }) => peer);
+    return peers.every(({ kind }) => kind === 'network') ? peers.map(({ value }) => value) : [ANYWHERE.value];
+  }
+
+  /** A client reaches the load balancer, and a node that another node redirects it to. */
+  #admit(peer: Peer, position: number | null) {
+    const name = nameOf(peer, this.#scope);
+    const client = this.#clients.get(name) ?? {
+      peer,
+      rules: [
+        this.#ingress(this.#named('clients', peer, position), this.balancer, peer, this.entrance.port),
+        this.#ingress(this.#named('clients_redirected', peer, position), this.members, peer, PORTS.redirected),
+      ],
+    };
+    this.#clients.set(name, client);
+    return client;
+  }
+
+  /** @param position in its option, by which earlier releases have numbered the rule */
+  #named(purpose: string, peer: Peer, position: number | null, suffix = ''): RuleName {
+    const former = position === null ? null : `${purpose}_${position + 1}${suffix}`;
+    return { purpose, id: `${purpose}_${nameOf(peer, this.#scope)}${suffix}`, former };
   }
 
   /** Makes the group of a public load balancer, which only these networks reach. */
@@ -74,52 +126,70 @@ export class Access {
     this.#between('public', group, this.members, PORTS.api);
     if (this.entrance.isNamed) this.#between('public_named', group, this.members, PORTS.named);
     this.#between('public_health', group, this.members, PORTS.probe);
-    networks.forEach((cidr, index) => void this.#ingress(`public_${index + 1}`, group, { cidr }, this.entrance.port));
+    [...new Set(networks)].map(Peer.network).forEach((peer, index) => {
+      this.#ingress(this.#named('public', peer, index), group, peer, this.entrance.port);
+    });
     return group;
   }
 
   /** Lets machines reach S3 at the addresses of its gateway endpoint. */
   reachStorage(prefixList: string): void {
-    this.#egress('storage', this.members, { prefixList }, HTTPS);
+    this.#egress(fixed('storage'), this.members, Peer.prefixList(prefixList), HTTPS);
   }
 
   /** Lets machines reach endpoints that exist in this network already. The endpoints' own groups must allow them. */
   reachPresentEndpoints(cidr: string): void {
-    this.#egress('present_endpoints', this.members, { cidr }, HTTPS);
+    this.#egress(fixed('present_endpoints'), this.members, Peer.network(cidr), HTTPS);
   }
 
   /** Lets engines reach the databases, directories and identity providers that the stack names. */
   reach(sources: readonly ReachProps[]): void {
-    sources.forEach(({ network: cidr, port }, index) => {
-      this.#egress(`reach_${index + 1}`, this.members, { cidr }, port);
-      if (port === DNS) this.#egress(`reach_${index + 1}_udp`, this.members, { cidr }, port, port, 'udp');
+    sources.forEach(({ network, port }, index) => {
+      const peer = Peer.network(network);
+      const named = (suffix: string) => {
+        const name = this.#named('reach', peer, index, suffix);
+        return { ...name, id: `${name.id}_${port}` };
+      };
+      this.#egress(named(''), this.members, peer, port);
+      if (port === DNS) this.#egress(named('_udp'), this.members, peer, port, port, 'udp');
     });
   }
 
   /** Lets machines reach HTTPS at any address. */
   allowOutboundHttps(): void {
-    this.#egress('outbound_https', this.members, { cidr: '0.0.0.0/0' }, HTTPS);
+    this.#egress(fixed('outbound_https'), this.members, ANYWHERE, HTTPS);
   }
 
   #between(name: string, from: SecurityGroup, to: SecurityGroup, port: number, last = port): void {
-    this.#egress(`to_${name}`, from, { group: to }, port, last);
-    this.#ingress(`from_${name}`, to, { group: from }, port, last);
+    this.#egress(fixed(`to_${name}`), from, Peer.securityGroup(to.id), port, last);
+    this.rules.push(this.#ingress(fixed(`from_${name}`), to, Peer.securityGroup(from.id), port, last));
   }
 
-  #ingress(name: string, group: SecurityGroup, from: Peer, port: number, last = port): void {
-    const rule = { securityGroupId: group.id, ...peer(from), ipProtocol: 'tcp', fromPort: port, toPort: last };
-    const made = new VpcSecurityGroupIngressRule(this.#scope, `ingress-${name}`, { ...rule, description: name });
-    this.rules.push(pinned(made, name));
+  #ingress(name: RuleName, group: SecurityGroup, from: End, port: number, last = port): TerraformResource {
+    const rule = ruleOf(name, group, from, { ipProtocol: 'tcp', fromPort: port, toPort: last });
+    return pinned(new VpcSecurityGroupIngressRule(this.#scope, `ingress-${name.id}`, rule), name.id, name.former);
   }
 
-  #egress(name: string, group: SecurityGroup, to: Peer, port: number, last = port, ipProtocol = 'tcp'): void {
-    const rule = { securityGroupId: group.id, ...peer(to), ipProtocol, fromPort: port, toPort: last };
-    const made = new VpcSecurityGroupEgressRule(this.#scope, `egress-${name}`, { ...rule, description: name });
-    this.rules.push(pinned(made, name));
+  #egress(name: RuleName, group: SecurityGroup, to: End, port: number, last = port, ipProtocol = 'tcp'): void {
+    const rule = ruleOf(name, group, to, { ipProtocol, fromPort: port, toPort: last });
+    this.rules.push(
+      pinned(new VpcSecurityGroupEgressRule(this.#scope, `egress-${name.id}`, rule), name.id, name.former),
+    );
   }
 }
 
-function peer(one: Peer): { referencedSecurityGroupId?: string; cidrIpv4?: string; prefixListId?: string } {
-  if ('group' in one) return { referencedSecurityGroupId: one.group.id };
-  return 'cidr' in one ? { cidrIpv4: one.cidr } : { prefixListId: one.prefixList };
+/** Rules are named after their peers, so that a new one changes no other. */
+interface RuleName {
+  readonly purpose: string;
+  readonly id: string;
+  /** In earlier releases; null for a rule that they could not declare. */
+  readonly former: string | null;
+}
+
+function fixed(name: string): RuleName {
+  return { purpose: name, id: name, former: name };
+}
+
+function ruleOf<Ports>({ purpose }: RuleName, group: SecurityGroup, { kind, value }: End, ports: Ports) {
+  return { securityGroupId: group.id, [FIELDS[kind]]: value, ...ports, description: purpose };
 }

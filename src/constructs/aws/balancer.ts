@@ -4,10 +4,11 @@ import { LbTargetGroup } from '@cdktf/provider-aws/lib/lb-target-group/index.js'
 import { LbTargetGroupAttachment } from '@cdktf/provider-aws/lib/lb-target-group-attachment/index.js';
 import { Route53Record } from '@cdktf/provider-aws/lib/route53-record/index.js';
 import { Route53Zone } from '@cdktf/provider-aws/lib/route53-zone/index.js';
+import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { PORTS } from '../../schema/index.js';
 import { REPLACED } from '../members.js';
-import { pinned } from '../pinned.js';
+import { addressOf, pinned } from '../pinned.js';
 
 /** Seconds that open connections get to end by themselves after a machine was deregistered. */
 const DRAINING_SECONDS = '30';
@@ -84,21 +85,25 @@ export class Balancer {
   }
 
   /** Registers every machine as a target. A new machine gets a new attachment. */
-  attach(): LbTargetGroupAttachment {
+  attach(instances: TerraformResource): LbTargetGroupAttachment {
     const attachments = new LbTargetGroupAttachment(this.#scope, `${this.#prefix}attachments`, {
       targetGroupArn: this.targets.arn,
       targetId: '${each.value.id}',
       ...(this.#isNamed && { port: PORTS.named }),
       ...REPLACED,
     });
-    pinned(attachments, `${this.#prefix}attachments`).addOverride('for_each', '${aws_instance.machines}');
+    pinned(attachments, `${this.#prefix}attachments`).addOverride('for_each', `\${${addressOf(instances)}}`);
     return attachments;
   }
 }
 
-/** Gives the load balancer a private DNS name in this VPC. The zone holds no other name, so it hides none. */
-export function privateName(scope: Construct, name: string, vpcId: string, balancer: Lb): void {
-  const zone = pinned(new Route53Zone(scope, 'zone', { name, vpc: [{ vpcId }] }), 'cluster');
+/** A private zone in this VPC. It holds no other name, so it hides none. */
+export function privateZone(scope: Construct, name: string, vpcId: string): Route53Zone {
+  return pinned(new Route53Zone(scope, 'zone', { name, vpc: [{ vpcId }] }), 'cluster');
+}
+
+/** Gives the load balancer this name in a zone. */
+export function dnsRecord(scope: Construct, name: string, zoneId: string, balancer: Lb): void {
   const alias = { name: balancer.dnsName, zoneId: balancer.zoneId, evaluateTargetHealth: false };
-  pinned(new Route53Record(scope, 'name', { zoneId: zone.zoneId, name, type: 'A', alias }), 'cluster');
+  pinned(new Route53Record(scope, 'name', { zoneId, name, type: 'A', alias }), 'cluster');
 }

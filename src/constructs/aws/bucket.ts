@@ -11,7 +11,7 @@ import { S3BucketReplicationConfigurationA } from '@cdktf/provider-aws/lib/s3-bu
 import { S3BucketServerSideEncryptionConfigurationA } from '@cdktf/provider-aws/lib/s3-bucket-server-side-encryption-configuration/index.js';
 import { S3BucketVersioningA } from '@cdktf/provider-aws/lib/s3-bucket-versioning/index.js';
 import type { Construct } from 'constructs';
-import { pinned } from '../pinned.js';
+import { addressOf, pinned } from '../pinned.js';
 import { placeholder } from '../placeholder.js';
 import type { SnapshotCopiesProps } from './platform-props.js';
 import { assumedBy, policy } from './policy.js';
@@ -157,5 +157,6 @@ export function copyToAccount(scope: Construct, bucket: S3Bucket, key: KmsKey, t
       },
     ],
   });
-  pinned(copies, 'snapshots').addOverride('depends_on', ['aws_s3_bucket_versioning.snapshots']);
+  const versioning = scope.node.findChild('versioning-snapshots') as S3BucketVersioningA;
+  pinned(copies, 'snapshots').addOverride('depends_on', [addressOf(versioning)]);
 }

@@ -7,11 +7,13 @@ import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-securit
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import { pinned } from '../pinned.js';
-import type { FurtherEndpoint, Network } from './network.js';
+import type { AwsNetwork } from './handles.js';
+import type { FurtherEndpoint, PresentEndpoint } from './network.js';
 
 interface EndpointsProps {
   readonly region: string;
-  readonly network: Network;
+  readonly network: AwsNetwork;
+  readonly present: readonly PresentEndpoint[];
   /** Group that admits the machines on port 443. */
   readonly securityGroupId: string;
   readonly further: readonly FurtherEndpoint[];
@@ -22,7 +24,7 @@ interface EndpointsProps {
  * role, CloudWatch for the metrics of alarms, S3 for copies of snapshots. A VPC allows one private DNS name per
  * service, so endpoints that exist already are used and not created again.
  */
-export function endpoints(scope: Construct, { region, network, securityGroupId, further }: EndpointsProps) {
+export function endpoints(scope: Construct, { region, network, present, securityGroupId, further }: EndpointsProps) {
   const byAddress = (service: string): VpcEndpoint => {
     const endpoint = new VpcEndpoint(scope, `endpoint-${service}`, {
       vpcId: network.vpcId,
@@ -34,7 +36,6 @@ export function endpoints(scope: Construct, { region, network, securityGroupId, 
     });
     return pinned(endpoint, service);
   };
-  const { endpoints: present = [] } = network;
   const services = (['kms', 'sts', 'monitoring', ...further] as const)
     .filter((service) => !present.includes(service))
     .map(byAddress);
@@ -67,7 +68,7 @@ interface Way {
  * tunnel reaches port 22 of the machines and nothing else, and CloudTrail records who did. Unlike Session Manager, it
  * needs no agent of Amazon's in the image.
  */
-export function instanceConnect(scope: Construct, network: Network, members: SecurityGroup): Way {
+export function instanceConnect(scope: Construct, network: AwsNetwork, members: SecurityGroup): Way {
   const group = new SecurityGroup(scope, 'group-instance-connect', {
     vpcId: network.vpcId,
     description: 'Endpoint that operators come through',

@@ -1,4 +1,14 @@
+export type {
+  AwsBucket,
+  AwsLoadBalancer,
+  AwsNetwork,
+  AwsResource,
+  AwsResources,
+  AwsRole,
+  Connections,
+} from './handles.js';
 export type { FurtherEndpoint, Network, PresentEndpoint } from './network.js';
+export { Peer, type PeerConstruct, type PeerLike } from './peer.js';
 export { AwsPlatform } from './platform.js';
 export type {
   AwsPlatformProps,

@@ -48,7 +48,8 @@ export interface KeyProps {
   readonly description: string;
   /** Id of the account. */
   readonly account: string;
-  /** Name of the one role of this account that may disable or delete the key. */
+  readonly partition: string;
+  /** Name, with its path, of the one role of this account that may disable or delete the key. */
   readonly breakGlassRole: string;
   /**
    * Whether the key can have replicas in other regions.
@@ -78,7 +79,8 @@ export interface KeyUsers {
  */
 export function protectedKey(scope: Construct, id: string, props: KeyProps): KmsKey {
   const { alias, description, account, breakGlassRole, users, isMultiRegion = false } = props;
-  const Principal = { AWS: `arn:aws:iam::${account}:root` };
+  const iam = `arn:${props.partition}:iam::${account}`;
+  const Principal = { AWS: `${iam}:root` };
   const key = new KmsKey(scope, `key-${id}`, {
     description,
     enableKeyRotation: true,
@@ -109,7 +111,7 @@ export function protectedKey(scope: Construct, id: string, props: KeyProps): Kms
         Principal: '*',
         Action: DESTRUCTION,
         Resource: '*',
-        Condition: { ArnNotEquals: { 'aws:PrincipalArn': `arn:aws:iam::${account}:role/${breakGlassRole}` } },
+        Condition: { ArnNotEquals: { 'aws:PrincipalArn': `${iam}:role/${breakGlassRole}` } },
       },
       { Sid: users.sid, Effect: 'Allow', Principal, Action: users.actions, Resource: '*', Condition: users.condition },
     ),

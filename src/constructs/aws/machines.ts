@@ -1,12 +1,12 @@
 import { DataAwsAmi } from '@cdktf/provider-aws/lib/data-aws-ami/index.js';
 import { Instance } from '@cdktf/provider-aws/lib/instance/index.js';
 import { LaunchTemplate } from '@cdktf/provider-aws/lib/launch-template/index.js';
-import { DataResource, type TerraformResource, Token } from 'cdktf';
+import { DataResource, type IResolvable, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { type IdentitySeed, OWN_DIGITS } from '../../schema/index.js';
 import { QuorateImage } from '../l1/index.js';
 import { enrolments } from '../members.js';
-import { pinned } from '../pinned.js';
+import { addressOf, pinned } from '../pinned.js';
 import type { ImageProps, PlacementRequest } from '../placement.js';
 import type { BuilderProps, VolumeProps } from './platform-props.js';
 
@@ -30,6 +30,8 @@ interface MachinesProps {
   readonly userData: string;
   /** The part of the user data whose change replaces a machine. Other changes are delivered to running machines. */
   readonly birth: IdentitySeed;
+  /** The networks that their packet filters admit; a token. */
+  readonly admitted: IResolvable;
   /** Everything that a machine needs when it boots. */
   readonly dependsOn: TerraformResource[];
 }
@@ -39,12 +41,11 @@ interface MachinesProps {
  *
  * Settings whose change would stop or alter a running instance are in the launch template or replace the instance, so
  * that a voter is never stopped before its successor is a voter. Termination protection is on from the start. The
- * operators' key is the one part of the user data that may change while an instance runs; instances created later get
- * the new key.
+ * operators' key and the networks are the parts of the user data that may change while an instance runs.
  *
  * @internal
  */
-export function awsMachines(scope: Construct, request: PlacementRequest, props: MachinesProps): void {
+export function awsMachines(scope: Construct, request: PlacementRequest, props: MachinesProps) {
   const { environment } = request;
   const { tags } = props;
   const image = request.image.digest;
@@ -68,7 +69,7 @@ export function awsMachines(scope: Construct, request: PlacementRequest, props: 
     lifecycle: {
       createBeforeDestroy: true,
       ignoreChanges: ['user_data'],
-      replaceTriggeredBy: [`${birth.terraformResourceType}.${birth.friendlyUniqueId}`],
+      replaceTriggeredBy: [addressOf(birth)],
     },
   });
   pinned(instances, 'machines');
@@ -83,7 +84,9 @@ export function awsMachines(scope: Construct, request: PlacementRequest, props: 
     image,
   };
   const members = enrolments(scope, request, props.balancerAddress, (attribute) => own[attribute]);
-  members.addOverride('for_each', '${aws_instance.machines}');
+  members.addOverride('for_each', `\${${addressOf(instances)}}`);
+  members.addOverride('networks', props.admitted);
+  return { instances, launchTemplate: template };
 }
 
 function lookedUp(scope: Construct, image: string): string {

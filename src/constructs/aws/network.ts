@@ -3,22 +3,33 @@ import { RouteTable } from '@cdktf/provider-aws/lib/route-table/index.js';
 import { RouteTableAssociation } from '@cdktf/provider-aws/lib/route-table-association/index.js';
 import { Subnet } from '@cdktf/provider-aws/lib/subnet/index.js';
 import { Vpc } from '@cdktf/provider-aws/lib/vpc/index.js';
-import type { TerraformResource } from 'cdktf';
+import { Fn, Lazy, type TerraformResource, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { ipv4Of, parseRange } from '../../schema/index.js';
 import { pinned } from '../pinned.js';
+import type { AwsNetwork } from './handles.js';
 import { natRouteTables } from './nat.js';
 
-/** The network of the machines: private subnets, one per zone. */
+/** An existing network for the machines. Every value may be a token, also a whole list. */
 export interface Network {
   readonly vpcId: string;
-  readonly cidr: string;
-  /** One subnet per zone, in the order of the zones. */
+  /** One private subnet per zone, in the order of the zones. */
   readonly subnetIds: readonly string[];
-  /** CIDRs of these subnets, in the same order. */
-  readonly subnetCidrs: readonly string[];
-  /** Route tables of these subnets. The route to the S3 endpoint is added to them. */
-  readonly routeTableIds: readonly string[];
+  /**
+   * CIDR of the VPC.
+   * @default its primary CIDR is looked up
+   */
+  readonly cidr?: string;
+  /**
+   * CIDRs of the subnets, in their order.
+   * @default they are looked up
+   */
+  readonly subnetCidrs?: readonly string[];
+  /**
+   * Route tables of the subnets. The route to the S3 endpoint is added to them.
+   * @default they are looked up
+   */
+  readonly routeTableIds?: readonly string[];
   /**
    * Services that have a VPC endpoint in this network already. Quorate uses these endpoints and creates none for the
    * same service, because a VPC allows one private DNS name per service. Their security groups must allow the
@@ -34,16 +45,19 @@ export type FurtherEndpoint = 'ec2messages' | 'logs' | 'secretsmanager' | 'ssm' 
 /** An AWS service whose VPC endpoint exists already. */
 export type PresentEndpoint = 'kms' | 'monitoring' | 's3' | 'sts' | FurtherEndpoint;
 
+interface OwnNetwork {
+  readonly network: AwsNetwork;
+  /** The associations of its route tables. */
+  readonly ways: readonly TerraformResource[];
+  /** Leads the subnets to the internet. Call it at most once. */
+  addNat(): void;
+}
+
 /**
- * Creates a VPC for the cluster: private subnets, from which nothing leads to the internet unless `hasNat` is set.
+ * Creates a VPC for the cluster: private subnets, from which nothing leads to the internet until NAT is added.
  * Machines reach AWS services through VPC endpoints.
  */
-export function ownNetwork(
-  scope: Construct,
-  cidr: string,
-  zones: readonly string[],
-  hasNat: boolean,
-): { readonly network: Network /** Route table associations. */; readonly ways: readonly TerraformResource[] } {
+export function ownNetwork(scope: Construct, cidr: string, zones: readonly string[]): OwnNetwork {
   const vpc = pinned(
     new Vpc(scope, 'vpc', { cidrBlock: cidr, enableDnsHostnames: true, enableDnsSupport: true }),
     'network',
@@ -61,8 +75,8 @@ export function ownNetwork(
     availabilityZone,
     cidrBlock: subnetCidr(cidr, 2 ** BITS - 1 - index),
   }));
-  const natTables = hasNat ? natRouteTables(scope, vpc.id, publicSubnets) : [];
-  const ways: TerraformResource[] = [];
+  const routeTableIds = [routes.id];
+  const ways: RouteTableAssociation[] = [];
   const subnets = zones.map((availabilityZone, index) => {
     const subnet = new Subnet(scope, `subnet-${index}`, {
       vpcId: vpc.id,
@@ -71,13 +85,25 @@ export function ownNetwork(
       mapPublicIpOnLaunch: false,
     });
     pinned(subnet, `private_${index + 1}`);
-    const association = { routeTableId: natTables[index] ?? routes.id, subnetId: subnet.id };
+    const association = { routeTableId: routes.id, subnetId: subnet.id };
     const made = new RouteTableAssociation(scope, `association-${index}`, association);
     ways.push(pinned(made, `private_${index + 1}`));
     return subnet;
   });
   const subnetIds = subnets.map(({ id }) => id);
-  return { network: { vpcId: vpc.id, cidr, subnetIds, subnetCidrs, routeTableIds: [routes.id, ...natTables] }, ways };
+  const addNat = () => {
+    const tables = natRouteTables(scope, vpc.id, publicSubnets);
+    for (const [index, association] of ways.entries()) association.routeTableId = tables[index] ?? routes.id;
+    routeTableIds.push(...tables);
+  };
+  const network = {
+    vpcId: vpc.id,
+    cidr,
+    subnetIds,
+    subnetCidrs,
+    routeTableIds: Token.asList(Lazy.anyValue({ produce: () => Fn.tolist(routeTableIds) })),
+  };
+  return { network, ways, addNat };
 }
 
 /** Bits by which a subnet's prefix is longer than the VPC's: there is room for 16 subnets, one per zone. */

@@ -1,4 +1,5 @@
 import type { FurtherEndpoint, Network } from './network.js';
+import type { PeerLike } from './peer.js';
 
 /** Root volume (gp3) of a machine. The engine's data is on it. */
 export interface VolumeProps {
@@ -85,10 +86,17 @@ export interface PublicBalancerProps {
 export interface AwsPlatformProps {
   /** AWS region, for example `eu-west-1`. */
   readonly region: string;
-  /** Networks (CIDR) from which operators run deploys and commands: an office, a CI runner, a VPN. /8 at the widest. */
-  readonly operators: readonly string[];
-  /** Name of the one role of the account that may disable or delete the KMS keys. The role need not exist yet. */
-  readonly breakGlassRole: string;
+  /**
+   * Networks (CIDR) from which operators run deploys and commands: an office, a CI runner, a VPN. /8 at the widest.
+   * @default none: operators connect through `instanceConnect`
+   */
+  readonly operators?: readonly string[];
+  /**
+   * Name of the one role of the account that may disable or delete the KMS keys, after its path if it has one. The role
+   * need not exist yet. A final `_*` stands for the suffix of an IAM Identity Center role.
+   * @default 'quorate-break-glass'
+   */
+  readonly breakGlassRole?: string;
   /**
    * ARN of a managed IAM policy that limits what the roles of the cluster can be allowed, as many companies require.
    * `quorate permissions` then lets a deploy create and change roles with this boundary only.
@@ -118,10 +126,10 @@ export interface AwsPlatformProps {
    */
   readonly vpc?: Network;
   /**
-   * Networks (CIDR) from which clients connect, /8 at the widest.
-   * @default the VPC
+   * Who may connect: networks (CIDR, /8 at the widest), security groups and prefix lists. A change replaces no machine.
+   * @default the VPC, unless the stack calls `connections.allowFrom`
    */
-  readonly clients?: readonly string[];
+  readonly clients?: readonly PeerLike[];
   /**
    * Processor architecture of the machines; `arm64` for Graviton. A change replaces the machines.
    * @default 'amd64'
@@ -143,6 +151,11 @@ export interface AwsPlatformProps {
    * @default `<cluster>.<environment>.quorate.internal`
    */
   readonly dnsName?: string;
+  /**
+   * ID of your Route 53 zone, in which `dnsName` becomes a record. The VPC has to resolve it.
+   * @default a private zone for that name alone
+   */
+  readonly dnsZoneId?: string;
   /**
    * Number of days for which nobody can delete a copy of a snapshot (S3 Object Lock in compliance mode).
    * @default 0: only the nodes cannot
@@ -172,7 +185,7 @@ export interface AwsPlatformProps {
   /**
    * Whether operators can also connect through an EC2 Instance Connect endpoint. They then need an IAM permission
    * instead of a network route to the machines.
-   * @default false
+   * @default true without `operators`, else false
    */
   readonly instanceConnect?: boolean;
   /**

@@ -1,33 +1,37 @@
 import { DataAwsCallerIdentity } from '@cdktf/provider-aws/lib/data-aws-caller-identity/index.js';
 import type { KmsKey } from '@cdktf/provider-aws/lib/kms-key/index.js';
 import type { S3Bucket } from '@cdktf/provider-aws/lib/s3-bucket/index.js';
-import { Aspects } from 'cdktf';
+import { Aspects, Lazy, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { amiRecipe } from '../../platforms/aws/recipe.js';
-import { AUDIT_ARCHIVE_DIR, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { AUDIT_ARCHIVE_DIR, partitionOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
 import { Audit } from '../audit.js';
 import type { Custody } from '../custody.js';
 import { QuorateOperator, QuoratePreflight } from '../l1/index.js';
 import type { SnapshotStorage } from '../object-storage.js';
-import { pinned } from '../pinned.js';
+import { pinned, takenAddresses } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import type { Snapshots } from '../snapshots.js';
 import { assertDays, storageDays } from '../storage-days.js';
 import { alarms } from './alarms.js';
-import { Balancer, privateName } from './balancer.js';
+import { Balancer, dnsRecord, privateZone } from './balancer.js';
 import { type BucketProps, copyToAccount, protectedBucket, protectFormerBucket } from './bucket.js';
 import { connect } from './connect.js';
+import type { AwsResources } from './handles.js';
 import { protectedKey, protectFormerKey, replicaOf } from './key.js';
 import { awsMachines, bakedImage, userData } from './machines.js';
 import { Bounded, NodeRole } from './node-role.js';
+import { peerOf, refuseTheWorld } from './peer.js';
 import type { AwsPlatformProps } from './platform-props.js';
 import { clusterAwsProvider } from './provider.js';
 import { Tagged } from './tagged.js';
 
 const INSTANCE_TYPES = { amd64: 'm6i.large', arm64: 'm7g.large' } as const;
 const AMI = /^ami-([0-9a-f]{8}|[0-9a-f]{17})$/;
-const ROLE = /^[\w+=,.@-]{1,64}$/;
+/** The elements of a path, a name, and the suffix of a role of IAM Identity Center. */
+const ROLE = /^([\w+=,.@-]+\/)*[\w+=,.@-]{1,64}(_\*)?$/;
+const BREAK_GLASS_ROLE = 'quorate-break-glass';
 
 /** A cluster in one AWS region: machines are EC2 instances, the load balancer is an NLB, KMS holds the seal key. */
 export class AwsPlatform implements Platform {
@@ -40,7 +44,15 @@ export class AwsPlatform implements Platform {
   readonly zones: readonly string[];
 
   constructor(private readonly props: AwsPlatformProps) {
-    const { region, operators, breakGlassRole, clients = [], vpc, publicBalancer, sealReplicaRegion } = props;
+    const {
+      region,
+      operators,
+      breakGlassRole = BREAK_GLASS_ROLE,
+      clients = [],
+      vpc,
+      publicBalancer,
+      sealReplicaRegion,
+    } = props;
     this.imageForm = props.builder === undefined ? 'machine' : 'ami';
     this.architecture = architectureNamed(props.architecture ?? USUAL_ARCHITECTURE);
     this.baseImageId = props.builder?.baseImageId;
@@ -52,13 +64,19 @@ export class AwsPlatform implements Platform {
     this.imageRecipe = props.builder && amiRecipe(this.baseImageId, this.architecture);
     this.zones = props.zones ?? ['a', 'b', 'c'].map((letter) => `${region}${letter}`);
     if (this.zones.length === 0) throw new Error('A platform has 1 or more zones, received none');
-    if (vpc && vpc.subnetIds.length !== this.zones.length) {
+    if (vpc && !Token.isUnresolved(vpc.subnetIds) && vpc.subnetIds.length !== this.zones.length) {
       throw new Error(
         `An existing vpc needs one subnet per zone, expected ${this.zones.length}, received ${vpc.subnetIds.length}`,
       );
     }
-    if (operators.length === 0) throw new Error('operators is empty: list the networks from which you deploy');
-    for (const cidr of [...operators, ...clients, ...(publicBalancer?.allow ?? [])]) refuseTheWorld(cidr);
+    if (!operators?.length && !(props.instanceConnect ?? operators === undefined))
+      throw new Error('operators is empty: list the networks from which you deploy, or set instanceConnect: true');
+    for (const [name, list] of Object.entries({ operators, clients, allow: publicBalancer?.allow }))
+      refuseTokenList(name, list);
+    for (const cidr of [...(operators ?? []), ...(publicBalancer?.allow ?? [])]) refuseTheWorld(cidr);
+    clients.forEach(peerOf);
+    if (props.dnsZoneId !== undefined && props.dnsName === undefined)
+      throw new Error("dnsZoneId needs a name in that zone: expected for example dnsName: 'vault.example.com'");
     if (publicBalancer && (!vpc || publicBalancer.allow.length === 0)) {
       throw new Error(
         'A public balancer needs your own vpc with public subnets, and networks in allow: the VPC that Quorate creates has no internet gateway',
@@ -73,7 +91,9 @@ export class AwsPlatform implements Platform {
     assertDays(props);
     if (sealReplicaRegion === region) throw new Error(`sealReplicaRegion must be another region than ${region}`);
     if (!ROLE.test(breakGlassRole))
-      throw new Error(`breakGlassRole is the name of a role, received '${breakGlassRole}'`);
+      throw new Error(
+        `breakGlassRole is the name of a role, after its path if it has one, received '${breakGlassRole}'`,
+      );
   }
 
   custodyOf(asked: Custody | undefined): Custody {
@@ -92,7 +112,12 @@ export class AwsPlatform implements Platform {
   /** @internal */
   place(scope: Construct, request: PlacementRequest): Placement {
     const { environment, clusterName, slots, image, port, isNamed, deletionProtection: isProtected } = request;
-    const { region, breakGlassRole, permissionsBoundary, renewKeyPolicies: renewsPolicy = false } = this.props;
+    const {
+      region,
+      breakGlassRole = BREAK_GLASS_ROLE,
+      permissionsBoundary,
+      renewKeyPolicies: renewsPolicy = false,
+    } = this.props;
     if (image.form === 'ami' && (image.base || image.signers)) {
       throw new Error(
         "Images on EC2 start from an AMI and belong to the account: expected no base and no signedBy with Platform.aws({ builder }). Specify a custom AMI there: builder: { baseImageId: 'ami-…' }",
@@ -106,7 +131,7 @@ export class AwsPlatform implements Platform {
     const connected = connect(scope, this.props, this.zones, { port, isNamed });
 
     const node = new NodeRole(scope, `quorate-${environment}-${region}`);
-    const keys = { account, breakGlassRole, environment, isProtected, renewsPolicy };
+    const keys = { account, partition: partitionOf(region), breakGlassRole, environment, isProtected, renewsPolicy };
     const seal = this.#seal(scope, request, node, keys);
     const stores = this.#stores(scope, request, node, keys, seal.key);
 
@@ -118,7 +143,9 @@ export class AwsPlatform implements Platform {
       securityGroupId: access.balancer.id,
     });
     const address = this.props.dnsName ?? `${clusterName}.${environment}.quorate.internal`;
-    privateName(scope, address, network.vpcId, balancer.balancer);
+    const { dnsZoneId } = this.props;
+    const zone = dnsZoneId === undefined ? privateZone(scope, address, network.vpcId) : undefined;
+    dnsRecord(scope, address, dnsZoneId ?? zone?.zoneId ?? '', balancer.balancer);
 
     const names = {
       ...(request.seal === undefined && seal.keyId && { key: seal.keyId }),
@@ -126,9 +153,10 @@ export class AwsPlatform implements Platform {
       ...(stores.audit && { audit: bucketName(keys, 'audit') }),
     };
     const around = { ...connected, node, address, tags, sealKey: seal.keyId, names };
-    this.#machines(scope, request, around);
-    const attachments = [balancer.attach()];
-    if (facade) attachments.push(new Balancer(scope, { ...entrance, ...facade, isPublic: true }).attach());
+    const machines = this.#machines(scope, request, around);
+    const attachments = [balancer.attach(machines.instances)];
+    const publicBalancer = facade && new Balancer(scope, { ...entrance, ...facade, isPublic: true });
+    if (publicBalancer) attachments.push(publicBalancer.attach(machines.instances));
     alarms(scope, {
       environment,
       nodes: slots.length,
@@ -137,13 +165,38 @@ export class AwsPlatform implements Platform {
       snapshotSeconds: request.snapshots?.period,
       topicArn: this.props.alarmTopicArn,
     });
-    return { address, seal: seal.stanza, ...stores, dependsOn: attachments };
+    const { storage, audit, storageKey, snapshotBucket, auditBucket } = stores;
+    const aws: AwsResources = {
+      network,
+      nodeSecurityGroup: access.members,
+      loadBalancerSecurityGroup: access.balancer,
+      nodeRole: node.role,
+      engineRole: node.engine,
+      loadBalancer: balancer.balancer,
+      targetGroup: balancer.targets,
+      publicLoadBalancer: publicBalancer?.balancer,
+      sealKey: seal.key,
+      storageKey,
+      snapshotBucket,
+      auditBucket,
+      zone,
+      ...machines,
+    };
+    return {
+      address,
+      seal: seal.stanza,
+      storage,
+      audit,
+      dependsOn: attachments,
+      egress: { awsRegion: region, isOpen: this.props.outboundHttps === true },
+      handles: { aws, connections: connected.connections },
+    };
   }
 
-  #machines(scope: Construct, request: PlacementRequest, around: Surroundings): void {
+  #machines(scope: Construct, request: PlacementRequest, around: Surroundings) {
     const { environment, slots, image } = request;
     const { region, instanceType = INSTANCE_TYPES[this.architecture], volume = {} } = this.props;
-    const { access, tunnel, ways, made, networks, node, address, tags } = around;
+    const { access, tunnel, ways, made, networks, admitted, node, address, tags } = around;
     const { subnetIds } = around.network;
     const operator = pinned(
       new QuorateOperator(scope, 'operator', {
@@ -169,7 +222,7 @@ export class AwsPlatform implements Platform {
       dependsOn: ways,
     };
     const preflight = this.#preflight(scope, request, around);
-    awsMachines(scope, request, {
+    return awsMachines(scope, request, {
       indexes: Object.fromEntries(slots.map((slot, index) => [slot, index % this.zones.length])),
       subnetIds,
       ami: this.props.builder && bakedImage(scope, image, this.props.builder, builderHome),
@@ -182,7 +235,8 @@ export class AwsPlatform implements Platform {
       // Terraform destroys in reverse order, so a machine can still reach all of these while it leaves the cluster.
       dependsOn: [preflight, ...made, ...ways, ...node.permissions],
       userData: userData({ ...seed, slot: '${each.key}', access: { ...networks, operator_key: operator.publicKey } }),
-      birth: { ...seed, slot: '', access: { ...networks, operator_key: '' } },
+      birth: { ...seed, slot: '' },
+      admitted,
     });
   }
 
@@ -201,12 +255,13 @@ export class AwsPlatform implements Platform {
         zones: [...this.zones],
         subnetIds: [...network.subnetIds],
         ownNetwork: this.props.vpc === undefined,
-        ...(this.props.vpc === undefined && this.props.outboundHttps && { elasticIps: this.zones.length }),
+        elasticIps: around.elasticIps,
         // The interface endpoints and the load balancer each take one address in every subnet.
         interfaces: services.length + 1,
         sealKey,
         names,
         tags,
+        takenAddresses: Lazy.listValue({ produce: () => takenAddresses(scope) }),
       }),
       'preflight',
     );
@@ -252,7 +307,7 @@ export class AwsPlatform implements Platform {
     node: NodeRole,
     keys: Keys,
     sealKey?: KmsKey,
-  ) {
+  ): Stores {
     const { region, auditDays = 0 } = this.props;
     const ownSnapshots = snapshots?.storage === null;
     if (keys.isProtected && !ownSnapshots) protectFormerBucket(scope, 'snapshots');
@@ -281,13 +336,18 @@ export class AwsPlatform implements Platform {
         neededKeys: sealKey ? [key, sealKey] : [key],
         ...periods,
       });
-    const storage = ownSnapshots
+    const copies = ownSnapshots
       ? this.#snapshotBucket(snapshots, own, key, scope, node)
-      : (snapshots?.storage ?? null);
-    if (auditDays === 0) return { storage };
+      : { storage: snapshots?.storage ?? null };
+    if (auditDays === 0) return { ...copies, storageKey: key };
     const bucket = own('audit', { expiry: { prefix: '', days: auditDays }, retainDays: 0, lockDays: 0 });
     node.mayShipAudit(bucket.arn, key.arn);
-    return { storage, audit: Audit.toBucket({ bucket: bucket.bucket, region }) };
+    return {
+      ...copies,
+      storageKey: key,
+      auditBucket: bucket,
+      audit: Audit.toBucket({ bucket: bucket.bucket, region }),
+    };
   }
 
   #snapshotBucket(
@@ -296,13 +356,13 @@ export class AwsPlatform implements Platform {
     key: KmsKey,
     scope: Construct,
     node: NodeRole,
-  ): SnapshotStorage {
+  ): Stores {
     const days = storageDays(snapshots, this.props);
     const expiry = { prefix: AUDIT_ARCHIVE_DIR, days: days.audit };
     const bucket = own('snapshots', { expiry, retainDays: days.copies, lockDays: days.lock });
     node.mayKeepSnapshots(bucket.arn, key.arn);
     if (this.props.snapshotCopies) copyToAccount(scope, bucket, key, this.props.snapshotCopies);
-    return {
+    const storage: SnapshotStorage = {
       bucket: bucket.bucket,
       region: this.props.region,
       prefix: '',
@@ -311,6 +371,7 @@ export class AwsPlatform implements Platform {
       credentialsFile: null,
       thinnedBy: 'agent',
     };
+    return { storage, snapshotBucket: bucket };
   }
 }
 
@@ -325,11 +386,14 @@ interface Surroundings extends ReturnType<typeof connect> {
   readonly names: Record<string, string>;
 }
 
+type Stores = Pick<Placement, 'storage' | 'audit'> &
+  Partial<Pick<AwsResources, 'storageKey' | 'snapshotBucket' | 'auditBucket'>>;
 type Periods = Pick<BucketProps, 'expiry' | 'retainDays' | 'lockDays'>;
 
 interface Keys {
   readonly isProtected: boolean;
   readonly account: string;
+  readonly partition: string;
   readonly breakGlassRole: string;
   readonly environment: string;
   readonly renewsPolicy: boolean;
@@ -339,8 +403,10 @@ function bucketName({ environment, account }: Keys, id: string): string {
   return `quorate-${environment}-${id}-${account}`;
 }
 
-function refuseTheWorld(cidr: string): void {
-  const length = /^[\d.]+\/(\d{1,2})$/.exec(cidr)?.[1];
-  if (length !== undefined && Number(length) >= 8) return;
-  throw new Error(`A network that may connect is written like 10.1.0.0/16, /8 at the widest, received '${cidr}'`);
+/** Each entry becomes rules of its own, so their number has to be known. */
+function refuseTokenList(name: string, list: readonly unknown[] | undefined): void {
+  if (!Token.isUnresolved(list)) return;
+  throw new Error(
+    `${name} is a token for a whole list, whose length only Terraform knows: write each entry, for example [Fn.element(list, 0)]`,
+  );
 }

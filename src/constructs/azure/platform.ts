@@ -118,7 +118,26 @@ export class AzurePlatform extends CloudPlatform {
       dependsOn: [...network.made, ...security.rules, balancer.rule, ...key.made, ...(copies?.made ?? [])],
     });
     const storage = copies?.storage ?? snapshots?.storage ?? null;
-    return { address: balancer.address, seal: key.seal, storage, dependsOn: [] };
+    const { blocks, within } = group;
+    const azure = {
+      resourceGroupName: within.resource_group_name,
+      virtualNetworkId: network.id,
+      subnetId: network.subnet,
+      securityGroup: blocks.first('network_security_group'),
+      nodeIdentity: agent,
+      engineIdentity: engine,
+      loadBalancer: blocks.first('lb'),
+      keyVault: named ? undefined : blocks.first('key_vault'),
+      snapshotStorage: copies && blocks.first('storage_account'),
+    };
+    return {
+      address: balancer.address,
+      seal: key.seal,
+      storage,
+      dependsOn: [],
+      egress: { isOpen: this.props.outboundHttps === true },
+      handles: { azure },
+    };
   }
 
   #machine(

@@ -85,7 +85,7 @@ export class Blocks {
     this.#provider = new OwnProvider(scope, props);
   }
 
-  /** A resource with the address `PROVIDER_TYPE.ID`. */
+  /** A resource with the address `PROVIDER_TYPE.quorate_ID`. */
   resource(
     type: string,
     id: string,
@@ -99,8 +99,16 @@ export class Blocks {
     );
   }
 
+  /** The resource of this type that was declared first. @throws Error without one */
+  first(type: string): TerraformResource {
+    const resources = this.scope.node.findAll().filter(TerraformResource.isTerraformResource);
+    const found = resources.find(({ terraformResourceType }) => terraformResourceType === `${this.props.name}_${type}`);
+    if (!found) throw new Error(`expected a resource of the type ${type}`);
+    return found;
+  }
+
   /**
-   * Protects the address `PROVIDER_TYPE.ID` in a stack that has no such resource.
+   * Protects that address in a stack that has no such resource.
    *
    * @param required names of the arguments that the provider demands, even of a block without instances
    */

@@ -1,4 +1,4 @@
-import type { TerraformResource } from 'cdktf';
+import { Lazy, type TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
 import { hexSha256, quotedWord } from '../../lib/index.js';
@@ -17,7 +17,7 @@ import type { Custody } from '../custody.js';
 import { QuoratePreflight } from '../l1/index.js';
 import type { MachineRequest } from '../machines/props.js';
 import type { Site } from '../machines/stock.js';
-import { pinned } from '../pinned.js';
+import { pinned, takenAddresses } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
 import { type Access, namedCustody, sealsOf } from '../self-managed.js';
 import { assertDays } from '../storage-days.js';
@@ -141,6 +141,7 @@ export abstract class CloudPlatform implements Platform {
       new QuoratePreflight(scope, 'preflight', {
         ...request,
         ...unused,
+        takenAddresses: Lazy.listValue({ produce: () => takenAddresses(scope) }),
         ...(image.architecture && { architecture: image.architecture }),
       }),
       'preflight',

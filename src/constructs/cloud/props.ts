@@ -1,11 +1,9 @@
 /** Properties that the platforms of Azure and Google Cloud have in common. */
 export interface CloudPlatformProps {
-  /**
-   * Networks (CIDR) from which operators run deploys and commands, /8 at the widest. A change replaces the machines.
-   */
+  /** Networks (CIDR) from which operators run deploys and commands, /8 at the widest. */
   readonly operators: readonly string[];
   /**
-   * Networks (CIDR) of clients and of Prometheus, /8 at the widest. A change replaces the machines.
+   * Networks (CIDR) of clients and of Prometheus, /8 at the widest.
    * @default the cluster's own
    */
   readonly clients?: readonly string[];

@@ -133,7 +133,24 @@ export class GooglePlatform extends CloudPlatform {
         }),
       dependsOn: [...network.made, ...firewall, rule, impersonation, ...key.made, ...(copies?.made ?? [])],
     });
-    return { address, seal: key.seal, storage: copies?.storage ?? snapshots?.storage ?? null, dependsOn: [] };
+    const google = {
+      networkId: network.network,
+      subnetworkId: network.subnetwork,
+      nodeServiceAccount: agent,
+      engineServiceAccount: engine,
+      loadBalancer: rule,
+      sealKey: named ? undefined : blocks.first('kms_crypto_key'),
+      snapshotBucket: copies && blocks.first('storage_bucket'),
+    };
+    const storage = copies?.storage ?? snapshots?.storage ?? null;
+    return {
+      address,
+      seal: key.seal,
+      storage,
+      dependsOn: [],
+      egress: { isOpen: this.props.outboundHttps === true },
+      handles: { google },
+    };
   }
 
   #machine(

@@ -100,7 +100,7 @@ export interface BackupServerProps extends OutsideServerProps {
 }
 
 /**
- * Properties of a platform of existing servers. A change replaces the nodes, unless it is one of `Entry.at`,
+ * Properties of a platform of existing servers. A change replaces the nodes, unless it is one of the networks, `Entry.at`,
  * `operationsHost` or `backupServer`.
  */
 export interface HostsPlatformProps {

@@ -1,7 +1,15 @@
 /** What a workload gets when it logs in. */
 export interface WorkloadRoleProps {
-  /** Names of the policies of its token, in addition to `default`. */
-  readonly policies: readonly string[];
+  /**
+   * Names of the policies of its token, in addition to `default`. Synthesis fails for one that the app does not declare.
+   * @default none
+   */
+  readonly policies?: readonly string[];
+  /**
+   * Names of further policies, which the cluster has from elsewhere.
+   * @default none
+   */
+  readonly existingPolicies?: readonly string[];
   /**
    * How long the token is valid: a whole number and s, m, h or d.
    * @default '1h'
@@ -41,8 +49,13 @@ export interface JobRoleProps extends WorkloadRoleProps {
 export interface GitHubRoleProps extends JobRoleProps {
   /** What `gh api repos/OWNER/NAME --jq .id` prints. Unlike a name, it never passes to another repository. */
   readonly repositoryId: number;
-  /** The branch or tag of the job, for example `refs/heads/main` or `refs/tags/v*`. `refs/*` admits all. */
-  readonly ref: string;
+  /** The branch or tag of the job, or several, for example `refs/heads/main` or `refs/tags/v*`. `refs/*` admits all. */
+  readonly ref: string | readonly string[];
+  /**
+   * The file in `.github/workflows` that started the run, for example `deploy.yml`.
+   * @default any
+   */
+  readonly workflow?: string;
 }
 
 /** Properties of the login for GitHub Actions. */
@@ -61,10 +74,10 @@ export interface GitLabRoleProps extends JobRoleProps {
   /** The project ID in the project's general settings. Unlike a path, it never passes to another project. */
   readonly projectId: number;
   /**
-   * The branch or tag of the job, for example `refs/heads/main` or `refs/tags/v*`. `refs/*` admits all.
+   * The branch or tag of the job, or several, for example `refs/heads/main` or `refs/tags/v*`. `refs/*` admits all.
    * @default every protected one; required without `protectedOnly`
    */
-  readonly ref?: string;
+  readonly ref?: string | readonly string[];
   /**
    * Whether only jobs of protected branches and tags may log in.
    * @default false
@@ -117,4 +130,19 @@ export interface KubernetesLoginProps extends WorkloadLoginProps {
    * @default 1
    */
   readonly secretVersion?: number;
+}
+
+/** Properties of the login for IAM roles. */
+export interface AwsLoginProps {
+  /**
+   * Region of the STS endpoint that verifies logins. Clients have to sign for the same.
+   * @default that of a cluster on AWS, else `us-east-1`
+   */
+  readonly region?: string;
+}
+
+/** Binds an IAM role to policies. */
+export interface AwsRoleProps extends WorkloadRoleProps {
+  /** ARNs of IAM roles, without wildcards. They may be tokens. */
+  readonly roleArns: readonly string[];
 }

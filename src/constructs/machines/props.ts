@@ -43,17 +43,17 @@ export interface MachinesPlatformProps {
   /** How clients reach the cluster. */
   readonly entry: Entry;
   /**
-   * Networks (CIDR) in which the servers have their addresses. A change replaces the machines.
+   * Networks (CIDR) in which the servers have their addresses.
    * @default the private networks 10.0.0.0/8, 172.16.0.0/12 and 192.168.0.0/16
    */
   readonly members?: readonly string[];
   /**
-   * Networks (CIDR) from which people and pipelines deploy and operate. A change replaces the machines.
+   * Networks (CIDR) from which people and pipelines deploy and operate.
    * @default the private networks
    */
   readonly operators?: readonly string[];
   /**
-   * Networks (CIDR) of clients, of a load balancer, and of Prometheus. A change replaces the machines. A list that is
+   * Networks (CIDR) of clients, of a load balancer, and of Prometheus. A list that is
    * narrower than the default also needs `operators` and `members`.
    * @default the private networks
    */

@@ -1,14 +1,9 @@
-import { Aspects, Lazy, TerraformDataSource, TerraformModule, TerraformResource } from 'cdktf';
+import { Aspects, Lazy, TerraformDataSource, TerraformElement, TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
+import { addressOf } from '../pinned.js';
 
 /** Arguments that are for Terraform, not for the provider. */
 const META = ['//', 'lifecycle', 'depends_on', 'provider', 'provisioner', 'connection', 'timeouts'];
-
-/** Terraform's address of a resource or a data source. */
-export function addressOf(element: TerraformResource | TerraformDataSource): string {
-  const kind = element instanceof TerraformDataSource ? 'data.' : '';
-  return `${kind}${element.terraformResourceType}.${element.friendlyUniqueId}`;
-}
 
 /** The resources that belong to one server. */
 export function resourcesIn(scope: Construct): TerraformResource[] {
@@ -34,7 +29,8 @@ export function replacedWith(scope: Construct, generation: TerraformResource): v
 
 function refusalOf(node: Construct): string[] {
   const { path } = node.node;
-  if (node instanceof TerraformModule) {
+  // Not by its class: with CDK Terrain, the stack may import another copy of the library.
+  if (TerraformElement.isTerraformElement(node) && 'module' in node.toTerraform()) {
     return [
       `${path} is a module, whose resources Terraform could change while a node runs on them: declare the server's resources themselves in the callback \`machine\``,
     ];

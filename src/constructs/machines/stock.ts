@@ -3,11 +3,11 @@ import { Construct } from 'constructs';
 import type { IdentitySeed, ProvisioningStep } from '../../schema/index.js';
 import { QuorateGeneration, QuorateImage, QuorateOperator, QuorateStockMachine } from '../l1/index.js';
 import { enrolments, REPLACED } from '../members.js';
-import { pinned } from '../pinned.js';
+import { addressOf, pinned } from '../pinned.js';
 import type { PlacementRequest } from '../placement.js';
 import type { Access } from '../self-managed.js';
 import type { MachineAnswer, MachineRequest } from './props.js';
-import { addressOf, argumentsOf, replacedWith, resourcesIn } from './replaced.js';
+import { argumentsOf, replacedWith, resourcesIn } from './replaced.js';
 
 /** Where the machines are, in the form that `quorate_operator` takes. */
 export type Site = Extract<ConstructorParameters<typeof QuorateOperator>[2]['site'], { type: unknown }>;
@@ -17,7 +17,7 @@ interface Servers {
   readonly site: Site;
   /** At which clients reach the cluster. */
   readonly address: string;
-  /** What all machines know from their first boot on. A change replaces them. */
+  /** What all machines know from their first boot on. A change replaces them, except one of `access`. */
   readonly identity: Pick<IdentitySeed, 'virtual_ip' | 'azure' | 'google' | 'balancer'> & { readonly access: Access };
   /** Beside those of every machine. @default none */
   readonly packages?: readonly string[];
@@ -62,8 +62,9 @@ function machineOf(parent: Construct, request: PlacementRequest, slot: string, s
   const zone = request.zones[slot] ?? '';
   const scope = new Construct(parent, slot);
   const identity = Fn.jsonencode(servers.identity);
+  const { access: _changedInPlace, ...fromBirth } = servers.identity;
   const settings = new TerraformLocal(parent, `settings-${slot}`, {
-    identity,
+    identity: Fn.jsonencode(fromBirth),
     packages,
     resources: argumentsOf(scope, () => generation),
   });

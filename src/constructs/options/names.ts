@@ -1,5 +1,6 @@
 // Types with which the compiler rejects a list of option names that has one name more or fewer than the props.
 import type { Audit } from '../audit.js';
+import type { PeerLike } from '../aws/peer.js';
 import type { Certificate } from '../certificate.js';
 import type { Custody } from '../custody.js';
 import type { Engine } from '../engine.js';
@@ -11,7 +12,7 @@ import type { Snapshots } from '../snapshots.js';
 type FactoryResult = Audit | Certificate | Custody | Engine | Entry | Platform | Seal | Snapshots;
 
 /** The members of a union, or of its lists, that users write as object literals. */
-type Literals<T> = T extends FactoryResult | ((...args: never[]) => unknown)
+type Literals<T> = T extends FactoryResult | PeerLike | ((...args: never[]) => unknown)
   ? never
   : T extends readonly (infer Item)[]
     ? Literals<Item>

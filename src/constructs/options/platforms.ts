@@ -35,6 +35,7 @@ export const PLATFORM_OPTIONS: FactoriesOf<typeof Platform> = {
       instanceType: true,
       volume: { size: true, iops: true, throughput: true },
       dnsName: true,
+      dnsZoneId: true,
       snapshotLockDays: true,
       auditDays: true,
       alarmTopicArn: true,

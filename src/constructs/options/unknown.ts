@@ -69,7 +69,8 @@ function unknownIn(owner: string, value: unknown, names: Names, path = ''): read
   });
 }
 
-function nearest(name: string, valid: readonly string[]): string | undefined {
+/** The most similar of the valid names. */
+export function nearest(name: string, valid: readonly string[]): string | undefined {
   const distance = (other: string) => {
     const edits = diffChars(name, other, { ignoreCase: true }).filter(({ added, removed }) => added || removed);
     return edits.reduce((sum, { count }) => sum + count, 0) / (name.length + other.length);

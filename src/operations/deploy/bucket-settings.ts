@@ -1,5 +1,5 @@
 // The settings with which a user's bucket passes the probe.
-import { AUDIT_ARCHIVE_DIR, AUDIT_RETENTION_DAYS, type BucketProbeRequest } from '../../schema/index.js';
+import { AUDIT_ARCHIVE_DIR, AUDIT_RETENTION_DAYS, type BucketProbeRequest, partitionOf } from '../../schema/index.js';
 
 type Wanted = Pick<BucketProbeRequest, 'storage' | 'days'>;
 
@@ -23,8 +23,8 @@ export function lifecycleFor({ storage: { prefix }, days }: Wanted) {
 }
 
 /** The policy of the nodes' access key or role. */
-export function policyFor({ storage: { bucket, prefix, endpoint } }: Wanted) {
-  const arn = `arn:aws:s3:::${bucket}`;
+export function policyFor({ storage: { bucket, prefix, endpoint, region } }: Wanted) {
+  const arn = `arn:${partitionOf(region ?? '')}:s3:::${bucket}`;
   const [objects, audit] = [`${arn}/${prefix}*`, `${arn}/${prefix}${AUDIT_ARCHIVE_DIR}*`];
   const statement = (Sid: string, Effect: string, Resource: string, ...actions: string[]) => ({
     Sid,

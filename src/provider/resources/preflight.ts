@@ -33,6 +33,7 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
   return defineResource(quoratePreflight).handledBy({
     plan: async (ctx) => {
       const { prior, provider, unknown, warn } = ctx;
+      assertMovable(ctx);
       const request = planPreflight(ctx);
       if (request === undefined) return;
       if (prior !== null) await checkDeployed(provider.environment(request.environment), prior, request, warn);
@@ -59,6 +60,16 @@ export function preflightBy(examine: Account['preflight'], plansOnly = mayOnlyPl
     read: async () => ({}),
     delete: async () => undefined,
   });
+}
+
+/** Without its `moved` block, Terraform would hand the cluster's key or role over to the user's resource. */
+export function assertMovable({ prior, config: { taken_addresses: taken } }: PlanOf<typeof quoratePreflight>): void {
+  if (prior?.taken_addresses !== null || !isKnownAs<string[]>(taken) || !taken?.length) return;
+  throw new QuorateError(
+    'QRT-ADDRESS-TAKEN',
+    `the stack has its own ${taken.join(', ')}, and in this Terraform state that address may be the cluster's`,
+    "Nothing was changed. Deploy once without these resources, or with other ids for them. That moves the cluster's to addresses of their own, and then you can use any id.",
+  );
 }
 
 /** Plans the computed attributes, and returns what to check; undefined while that is not known. */

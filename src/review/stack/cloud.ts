@@ -1,7 +1,9 @@
 // Options of cloud platforms that only show in resources of the cloud's provider, which Quorate gives fixed names.
-import { AUDIT_RETENTION_DAYS } from '../../schema/index.js';
+import { ADDRESS_PREFIX, AUDIT_RETENTION_DAYS } from '../../schema/index.js';
 import type { ResourceChange } from '../plan/format.js';
 import { filled } from '../semantic/filled.js';
+import { stringField } from '../value/json.js';
+import { UNKNOWN } from '../value/show.js';
 import { valuesAt } from '../verdict/security/settings.js';
 import {
   always,
@@ -19,13 +21,13 @@ import {
   textOf,
   unprotected,
 } from './row.js';
-import { SEED, SMALLER } from './table.js';
+import { ADMITTED, SMALLER } from './table.js';
 
 interface CloudOption {
-  /** Matches `type.name`. */
+  /** Matches `type.name`, without the prefix of the name. */
   readonly resources: RegExp;
   /** The option's value, from the values of all these resources. */
-  readonly read: (objects: readonly unknown[]) => unknown;
+  readonly read: (objects: readonly unknown[], names: readonly string[]) => unknown;
   readonly row: Row;
 }
 
@@ -56,6 +58,18 @@ const bootImage: Judge = ({ before, after }) => {
   return had && has && (had[1] !== has[1] || (has[2] !== 'family' && had[2] !== has[2])) ? [OTHER_SYSTEM] : null;
 };
 
+/** The other ends of ingress rules. A security group or a prefix list goes by what the stack calls it, as its rule does. */
+function peers(rules: readonly unknown[], names: readonly string[]): string[] {
+  return rules.map((rule, index) => {
+    const network = stringField(rule, 'cidr_ipv4');
+    if (network && network !== UNKNOWN) return network;
+    return (names[index] ?? '')
+      .replace(/^(?:clients_redirected|operators_ssh)_/, '')
+      .replace(/^(?:data_)?aws_(?:default_)?security_group_(.+)_id$/, 'security group $1')
+      .replace(/^(?:data_)?aws_ec2_managed_prefix_list_(.+)_id$/, 'prefix list $1');
+  });
+}
+
 const AUDIT_DAYS = direction({
   down: { related: ['QRV-DATA-DESTROYED'], irreversible: 'older audit logs are deleted' },
 });
@@ -73,13 +87,22 @@ function auditPrefixDays(objects: readonly unknown[]): unknown {
 }
 
 const OPTIONS: Readonly<Record<string, CloudOption>> = {
-  access: { resources: /^terraform_data\.birth$/, read: first('input.access'), row: SEED.access },
+  clients: {
+    resources: /^aws_vpc_security_group_ingress_rule\.clients_redirected_/,
+    read: peers,
+    row: ADMITTED.clients,
+  },
+  operators: {
+    resources: /^aws_vpc_security_group_ingress_rule\.operators_ssh_/,
+    read: peers,
+    row: ADMITTED.operators,
+  },
   'volume.size': volume('volume_size', { judge: direction({ down: SMALLER }) }),
   'volume.iops': volume('iops', { judge: direction({ down: SMALLER }) }),
   'volume.throughput': volume('throughput', { judge: direction({ down: SMALLER }) }),
   reach: {
     resources:
-      /^(aws_vpc_security_group_egress_rule|azurerm_network_security_rule|google_compute_firewall)\.reach_\d+$/,
+      /^(aws_vpc_security_group_egress_rule|azurerm_network_security_rule|google_compute_firewall)\.reach_(?!.*_udp)/,
     read: (rules) =>
       rules.map((rule) =>
         DESTINATION.flatMap((name) => all(name)([rule]))
@@ -113,7 +136,7 @@ const OPTIONS: Readonly<Record<string, CloudOption>> = {
     row: { name: 'platform.furtherEndpoints', format: 'hidden', judge: entries({ removed: CUT_OFF }) },
   },
   publicBalancer: {
-    resources: /^aws_vpc_security_group_ingress_rule\.public_\d+$/,
+    resources: /^aws_vpc_security_group_ingress_rule\.public_/,
     read: all('cidr_ipv4'),
     row: {
       judge: networks({
@@ -218,18 +241,18 @@ export const CLOUD: Group = {
 export function cloudOptions(changes: readonly ResourceChange[]): { before: unknown; after: unknown } {
   const side = (valuesOf: (raw: ResourceChange) => unknown) =>
     Object.fromEntries(
-      Object.entries(OPTIONS).map(([name, { resources, read }]) => [
-        name,
-        read(
-          changes
-            .filter((raw) => resources.test(`${raw.type}.${raw.name}`))
-            .map(valuesOf)
-            .filter(Boolean),
-        ),
-      ]),
+      Object.entries(OPTIONS).map(([option, { resources, read }]) => {
+        const found = changes.filter((raw) => resources.test(`${raw.type}.${ownName(raw)}`) && valuesOf(raw));
+        return [option, read(found.map(valuesOf), found.map(ownName))];
+      }),
     );
   return {
     before: side(({ change }) => change.before),
     after: side(({ change }) => change.after && filled(change.after, change.after_unknown)),
   };
+}
+
+function ownName(raw: ResourceChange): string {
+  const name = raw.name ?? '';
+  return name.startsWith(ADDRESS_PREFIX) ? name.slice(ADDRESS_PREFIX.length) : name;
 }

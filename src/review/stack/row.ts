@@ -131,6 +131,13 @@ export function networks({ wider, narrower }: { wider: Effect; narrower: Effect 
   };
 }
 
+/** "10.2.0.0/16 gains access; 10.3.0.0/16 loses access", for a list of networks. */
+export function whoGainsAccess({ before, after }: Difference): string {
+  const clause = (who: readonly string[], verb: string) =>
+    who.length === 0 ? [] : [`${who.join(', ')} ${verb}${who.length === 1 ? 's' : ''} access`];
+  return [...clause(outside(after, before), 'gain'), ...clause(outside(before, after), 'lose')].join('; ');
+}
+
 /** The networks of the first list that the second does not cover. */
 function outside(list: unknown, others: unknown): string[] {
   const texts = listOf(others).map(textOf);

@@ -26,6 +26,7 @@ import {
   unjudged,
   unprotected,
   weaker,
+  whoGainsAccess,
 } from './row.js';
 
 type Exported = typeof resources;
@@ -39,11 +40,24 @@ type Table = {
 
 const admitted = (name: string, narrower: Effect): Leaf => ({
   name: `platform.${name}`,
-  judge: networks({ wider: { code: 'QRV-NET-WIDENED', reason: 'more addresses reach the nodes' }, narrower }),
+  judge: (difference) => {
+    const wider: Effect = { code: 'QRV-NET-WIDENED', reason: 'more addresses reach the nodes' };
+    const summary = `${difference.option}: ${whoGainsAccess(difference)}`;
+    return networks({ wider, narrower })(difference)?.map((effect) => ({ ...effect, summary })) ?? null;
+  },
 });
 
+/** Who may connect. */
+export const ADMITTED = {
+  clients: admitted('clients', breaks('clients outside these networks cannot connect')),
+  operators: admitted('operators', {
+    code: 'QRV-ACCESS-LOST',
+    reason: 'operators outside these networks are locked out',
+  }),
+};
+
 /** What machines are told when they boot. */
-export const SEED: Rows<IdentitySeed> = {
+const SEED: Rows<IdentitySeed> = {
   ...derived('environment', 'role', 'slot', 'image', 'account', 'azure', 'google', 'balancer'),
   services: {
     name: 'platform',
@@ -70,11 +84,8 @@ export const SEED: Rows<IdentitySeed> = {
   access: {
     fields: {
       operator_key: DERIVED,
-      balancers: admitted('clients', breaks('clients outside these networks cannot connect')),
-      operators: admitted('operators', {
-        code: 'QRV-ACCESS-LOST',
-        reason: 'operators outside these networks are locked out',
-      }),
+      balancers: ADMITTED.clients,
+      operators: ADMITTED.operators,
       members: admitted('members', { code: 'QRV-ACCESS-LOST', reason: 'nodes outside these networks may be cut off' }),
     },
   },
@@ -244,7 +255,7 @@ export const TABLE: Table = {
   },
   quoratePreflight: {
     ...derived('environment', 'region', 'site', 'image', 'base_image_id', 'slots', 'subnet_ids', 'interfaces'),
-    ...derived('elastic_ips', 'seal_key', 'names', 'disk', 'id', 'refused'),
+    ...derived('elastic_ips', 'seal_key', 'names', 'taken_addresses', 'disk', 'id', 'refused'),
     zones,
     architecture: ARCHITECTURE,
     instance_type: { ...HARMLESS, name: 'platform.instanceType' },
@@ -279,7 +290,7 @@ export const TABLE: Table = {
   },
   quorateMember: {
     ...derived('environment', 'machine_id', 'address', 'slot', 'zone', 'image', 'engine_version', 'cluster_name'),
-    ...derived('balancer_address', 'names', 'id', 'enrolled'),
+    ...derived('balancer_address', 'names', 'networks', 'id', 'enrolled'),
   },
   quorateAttachment: derived('environment', 'load_balancer_id', 'machine_id', 'address', 'id'),
   quorateSeal: derived('environment', 'kind', 'image', 'id', 'status', 'address', 'key_name', 'mount_path'),

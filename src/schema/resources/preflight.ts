@@ -36,6 +36,10 @@ export const quoratePreflight = resourceSchema(
       description:
         'Names of what the stack creates to keep data: the seal `key`, the `storage` of snapshots, the `audit` bucket.',
     }),
+    taken_addresses: optional(z.array(z.string()), {
+      description:
+        "Addresses of the stack's own resources that Quorate's had before their ids began with `quorate_`. A state from that time is refused unless there are none.",
+    }),
     disk: optional(z.object({ size: z.number().int(), former_default: z.number().int().optional() }), {
       description:
         "GiB of each machine's disk. With `former_default`, `size` is only for a new environment: a deployed one keeps its own, or that default if none was recorded.",

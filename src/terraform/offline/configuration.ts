@@ -2,7 +2,7 @@
 // kinds of blocks are kept, and each belongs to Quorate's offline provider or is a `terraform_data`.
 import * as z from 'zod';
 import { hexSha256 } from '../../lib/index.js';
-import { ASSUMED, placeholderFor, STAND_IN_ARGUMENT } from '../../schema/index.js';
+import { ASSUMED, CLUSTER_ID_VARIABLE, placeholderFor, STAND_IN_ARGUMENT } from '../../schema/index.js';
 import { PROVIDER } from '../../schema/resources/index.js';
 import { rewriteTemplates } from './templates.js';
 
@@ -126,12 +126,13 @@ function withFallback(source: string, foreign: RegExp): string {
   return `try(${source}, "${ASSUMED}\${substr(sha256(jsonencode([${inputs.join(', ')}])), 0, 8)}")`;
 }
 
+const SET_BY_EXEC = ['quorate_environment', 'quorate_endpoint', CLUSTER_ID_VARIABLE];
 const EMPTY_VALUES: Readonly<Block> = { number: 0, bool: false, list: [], set: [], map: {}, object: null, tuple: null };
 
 /** Gives a default to required variables, and to those that `quorate exec` sets. */
 function offlineVariable({ ephemeral, ...variable }: Block, name: string): Block {
   const declared = { ...variable, ...(ephemeral === true && { sensitive: true }) };
-  if ('default' in variable && !['quorate_environment', 'quorate_endpoint'].includes(name)) return declared;
+  if ('default' in variable && !SET_BY_EXEC.includes(name)) return declared;
   const type = /^\w+/.exec(String(variable['type']))?.[0] ?? '';
   const value = type in EMPTY_VALUES ? EMPTY_VALUES[type] : placeholderFor(`var.${name}`);
   return { ...without(declared, ['validation', 'nullable']), default: value };

@@ -255,6 +255,9 @@ export const CALLS: Readonly<Record<string, Calls>> = {
   // Every identity may ask who it is.
   'data.aws_caller_identity': {},
   'data.aws_prefix_list': { reads: ec2('DescribePrefixLists') },
+  'data.aws_route_tables': { reads: ec2('DescribeRouteTables') },
+  'data.aws_subnet': { reads: ec2('DescribeSubnets') },
+  'data.aws_vpc': { reads: ec2('DescribeRouteTables', 'DescribeVpcAttribute', 'DescribeVpcs') },
 
   quorate_preflight: {
     reads: [

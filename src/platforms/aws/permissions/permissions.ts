@@ -1,4 +1,4 @@
-import type { StoreBucket } from '../../../schema/index.js';
+import { partitionOf, type StoreBucket } from '../../../schema/index.js';
 import { reading, tagged, tagging, unknownTypes, writing } from './resources.js';
 import { Stack } from './stack.js';
 import { allow, type Conditions, type PolicyDocument, policiesOf, type Statement } from './statement.js';
@@ -42,12 +42,18 @@ export function needsOf(name: string, configuration: unknown, location: StoreBuc
     reviewer: [...reading(stack), ...state(stack, 'reviewer'), ...store(location, 'reviewer')],
     break_glass: breakGlass(stack),
   };
+  const policies = (all: readonly Statement[]) => policiesOf(inPartition(all, partitionOf(stack.region)));
   const permissions = {
-    deployer: policiesOf(statements.deployer),
-    reviewer: policiesOf(statements.reviewer),
-    break_glass: policiesOf(statements.break_glass),
+    deployer: policies(statements.deployer),
+    reviewer: policies(statements.reviewer),
+    break_glass: policies(statements.break_glass),
   };
   return { permissions, unknown: unknownTypes(stack) };
+}
+
+/** Statements are written with the ARNs of the standard partition. */
+function inPartition(statements: readonly Statement[], partition: string): readonly Statement[] {
+  return JSON.parse(JSON.stringify(statements).replaceAll('"arn:aws:', `"arn:${partition}:`));
 }
 
 /** The way to the machines for operators without a network to them. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { QuorateError } from '../../../schema/index.js';
+import { ADDRESS_PREFIX, QuorateError } from '../../../schema/index.js';
 import { declaredResources } from '../../../schema/resources/index.js';
 
 const values = z.record(z.string(), z.unknown());
@@ -110,7 +110,10 @@ export class Stack {
       sg: 'security-group',
     };
     const ids = JSON.stringify(this.#read.resource).matchAll(/"((vpc|subnet|rtb|sg)-[0-9a-z]+)"/g);
-    return [...ids].map(([, id, kind = '']) => `arn:aws:ec2:${this.region}:*:${kinds[kind]}/${id}`);
+    const named = [...ids].map(([, id, kind = '']) => `${kinds[kind]}/${id}`);
+    return [...named, ...this.#unnamedKinds().map((kind) => `${kind}/*`)].map(
+      (resource) => `arn:aws:ec2:${this.region}:*:${resource}`,
+    );
   }
 
   /**
@@ -125,6 +128,19 @@ export class Stack {
       })
       .replaceAll(/\$\{data\.aws_caller_identity\.\w+\.account_id\}/g, ACCOUNT)
       .replaceAll(/\$\{(?!aws:)[^}]*\}/g, '*');
+  }
+
+  /** The kinds of objects in a given network whose IDs only Terraform knows. */
+  #unnamedKinds(): string[] {
+    const { quorate_preflight: preflights = {}, aws_security_group: groups, aws_vpc_endpoint } = this.#read.resource;
+    const [preflight] = Object.values(preflights);
+    if (preflight?.['own_network'] !== false) return [];
+    const values = {
+      vpc: groups?.[`${ADDRESS_PREFIX}members`]?.['vpc_id'],
+      subnet: preflight['subnet_ids'],
+      'route-table': aws_vpc_endpoint?.[`${ADDRESS_PREFIX}s3`]?.['route_table_ids'],
+    };
+    return Object.entries(values).flatMap(([kind, value]) => (String(value).includes('${') ? kind : []));
   }
 
   /** Null for a key that the stack makes: its ARN is not known before. */

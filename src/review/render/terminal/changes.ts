@@ -13,12 +13,21 @@ const MOST_KEYS = 5;
 /** The changes below an overview: Quorate's routine ones take one line per kind. */
 export function foldedBlocks(changes: readonly Change[], paint: Paint): string[] {
   const { shown, folded } = foldChanges(changes);
-  const counts = typesOf(folded).map(({ kind, types }) => {
+  return [...changeBlocks(shown, paint), ...countLines(folded, paint)];
+}
+
+/** The changes of a plan without an overview: those that a finding summarizes take one line per kind. */
+export function summarizedBlocks(changes: readonly Change[], paint: Paint): string[] {
+  const [shown, folded] = [changes.filter((one) => !one.summarized), changes.filter((one) => one.summarized)];
+  return [...changeBlocks(shown, paint), ...countLines(folded, paint)];
+}
+
+function countLines(changes: readonly Change[], paint: Paint): string[] {
+  return typesOf(changes).map(({ kind, types }) => {
     const sign = kind === 'replace' ? '+/-' : KIND_SIGNS[kind];
     const names = types.map(({ type, count }) => (count === 1 ? type : `${count} ${type}`));
     return `  ${paint(KIND_COLOURS[kind], `${sign.padStart(3)} ${KINDS[kind]}`)} ${names.join(', ')}`;
   });
-  return [...changeBlocks(shown, paint), ...counts];
 }
 
 /** One object and the reason for its change. */
@@ -43,7 +52,7 @@ const KIND_COLOURS: Readonly<Record<Change['kind'], Colour>> = {
 };
 
 /** One block for each object. A large group of similar objects is one block. */
-export function changeBlocks(changes: readonly Change[], paint: Paint): string[] {
+function changeBlocks(changes: readonly Change[], paint: Paint): string[] {
   return rowsOf(changes).flatMap((row) => {
     const group = typeof row === 'number' ? { indexes: [row] } : row;
     const members = group.indexes.flatMap((index) => changes[index] ?? []);

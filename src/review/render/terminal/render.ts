@@ -10,7 +10,7 @@ import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../ove
 import { phasesOf } from '../phases.js';
 import { votesText } from '../votes.js';
 import { assumptionOf, changesTitle, DECISIONS, isHeavy, SEVERITIES } from '../words.js';
-import { changeBlock, changeBlocks, changeLine, foldedBlocks, outputBlock } from './changes.js';
+import { changeBlock, changeLine, foldedBlocks, outputBlock, summarizedBlocks } from './changes.js';
 
 /** What a terminal report depends on besides the review. */
 export interface TerminalOptions {
@@ -75,8 +75,9 @@ function bodyOf(review: Review, paint: Paint, { verbose = false, details = false
     );
   const changes = isWhole
     ? review.changes.map((change) => changeBlock(change, paint, verbose))
-    : (isBrief ? foldedBlocks : changeBlocks)(review.changes, paint);
-  const hint = isBrief ? paint('dim', ' (--details shows every attribute and step)') : '';
+    : (isBrief ? foldedBlocks : summarizedBlocks)(review.changes, paint);
+  const isFolded = isBrief || (!isWhole && review.changes.some(({ summarized }) => summarized));
+  const hint = isFolded ? paint('dim', ' (--details shows every attribute and step)') : '';
   const rest = [
     section(`${paint('bold', changesTitle(review))}${hint}`, changes),
     ...otherSections(review, paint, isBrief),

@@ -1,3 +1,4 @@
+import { ADDRESS_PREFIX } from '../../../schema/index.js';
 import { kindOf, type Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { listed, type SafeText, say } from '../../mask/safe-text.js';
@@ -106,7 +107,7 @@ function reachesMore({ targets }: Rule, { targets: fewer }: Rule): boolean {
 /** True for a new firewall, and for a rule of a new firewall: it protected nothing before. */
 function isPartOfNew({ raw, change }: Reviewed, around: Surroundings): boolean {
   // Quorate's option `outboundHttps` needs approval in a first deploy, too.
-  if (raw.name === 'outbound_https') return false;
+  if (raw.name === `${ADDRESS_PREFIX}outbound_https`) return false;
   const owners = ownersOf(raw.type);
   return change.kind === 'create' && (owners.length === 0 || around.isNew(raw, owners));
 }

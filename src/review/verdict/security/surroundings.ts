@@ -51,6 +51,11 @@ export class Surroundings {
     this.#references = new References(plan.configuration);
   }
 
+  /** Every object of the plan, changed or not. */
+  get all(): readonly ResourceChange[] {
+    return this.#plan.resource_changes ?? [];
+  }
+
   /** True when this plan creates the objects that these attributes name. */
   isNew(raw: ResourceChange, attributes: readonly string[]): boolean {
     this.#created ??= namesOf(this.#items, 'create');

@@ -3,10 +3,12 @@ import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
 import { type SafeText, say } from '../../mask/safe-text.js';
 import { field, stringField } from '../../value/json.js';
+import type { Code } from '../catalogue.js';
 import type { Draft } from '../draft.js';
 import type { Surroundings } from '../security/surroundings.js';
 import { accessFindings, harmlessPolicies } from './access.js';
 import { administratorsIn } from './administrators.js';
+import { applicationGains } from './applications.js';
 import { type ArgumentFinding, argumentFindings } from './arguments.js';
 
 /** Findings for the provider `vault`, which also configures OpenBao. Mounts and keys are among the holdings. */
@@ -15,6 +17,10 @@ export function vaultFindings(all: readonly Reviewed[], around: Surroundings, ma
   const administrators = administratorsIn(items, masker);
   const explained = new Set(administrators.flatMap((one) => one.items));
   const harmless = harmlessPolicies(items);
+  const gains = applicationGains(items, around);
+  const summarized = new Set(gains.flatMap((gain) => gain.explained));
+  const beyondSummary = (item: Reviewed) =>
+    findingsOf(item).filter(({ code }) => !summarized.has(item) || !IN_SUMMARY.includes(code));
   const findingsOf = (item: Reviewed): Draft[] => {
     const { kind, address } = item.change;
     const title = kind === 'update' ? interrupted(item, masker) : lost(item, around, masker);
@@ -26,12 +32,22 @@ export function vaultFindings(all: readonly Reviewed[], around: Surroundings, ma
   };
   return [
     ...administrators.map(({ finding }) => finding),
-    ...items.filter((item) => !explained.has(item)).flatMap(findingsOf),
+    ...gains.map(
+      ({ subject, sentence }): Draft => ({
+        code: 'QRV-IAM-ATTACHED',
+        address: subject.change.address,
+        title: masker.message(sentence),
+      }),
+    ),
+    ...items.filter((item) => !explained.has(item)).flatMap(beyondSummary),
   ];
 }
 
+/** What the sentence about an application says already. */
+const IN_SUMMARY: readonly Code[] = ['QRV-IAM-ATTACHED', 'QRV-IAM-BROADENED', 'QRV-TRUST-CHANGED', 'QRV-VALUE-UNKNOWN'];
+
 /** The arguments that a finding about lost access explains. */
-const INTERRUPTING = ['path', 'name', 'role_name', 'disabled', 'min_decryption_version'];
+const INTERRUPTING = ['path', 'name', 'role_name', 'role', 'disabled', 'min_decryption_version'];
 const AUTH_METHOD = /^vault_(?:\w+_)?auth_backend$/;
 
 /** What clients lose with an object, and whether they also lose it when it is created again, with a new ID. */
@@ -62,7 +78,7 @@ function lost({ raw, change }: Reviewed, around: Surroundings, masker: Masker): 
 }
 
 function nameIn(values: unknown): string | undefined {
-  const names = ['role_name', 'name', 'username', 'groupname', 'path', 'backend', 'type'];
+  const names = ['role_name', 'role', 'name', 'username', 'groupname', 'path', 'backend', 'type'];
   return names.map((name) => stringField(values, name)).find(Boolean);
 }
 

@@ -71,6 +71,28 @@ const TYPES: Readonly<Record<string, readonly Row[]>> = {
       defaultTrue: 'bind_secret_id',
     },
   ],
+  vault_aws_auth_backend_client: [
+    IN_MOUNT,
+    {
+      trust: `access_key secret_key ec2_endpoint iam_endpoint sts_endpoint sts_region use_sts_region_from_client
+        iam_server_id_header_value allowed_sts_header_values role_arn identity_token_audience`,
+      lifetime: 'identity_token_ttl rotation_period rotation_schedule rotation_window',
+      safety: 'disable_automated_rotation',
+      harmless: 'max_retries secret_key_wo secret_key_wo_version',
+    },
+  ],
+  vault_aws_auth_backend_role: [
+    IN_MOUNT,
+    {
+      trust: `auth_type bound_account_ids bound_ami_ids bound_ec2_instance_ids bound_iam_instance_profile_arns
+        bound_iam_principal_arns bound_iam_role_arns bound_regions bound_subnet_ids bound_vpc_ids inferred_aws_region
+        inferred_entity_type resolve_aws_unique_ids role_tag`,
+      clients: 'role',
+      safety: 'allow_instance_migration disallow_reauthentication',
+      replacing: 'role auth_type',
+      defaultTrue: 'resolve_aws_unique_ids',
+    },
+  ],
   vault_jwt_auth_backend: [
     MOUNT,
     {

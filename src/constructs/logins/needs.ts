@@ -1,0 +1,50 @@
+// What the logins of a configuration stack need of its cluster, if the same app declares that.
+import { TerraformStack, TerraformVariable } from 'cdktf';
+import type { Construct } from 'constructs';
+import { CLUSTER_ID_VARIABLE } from '../../schema/index.js';
+import { pinned } from '../pinned.js';
+
+/** A cluster, as its logins see it. @internal */
+export interface LoginHost {
+  /** Names of the policies that its own stack declares. */
+  readonly policies: readonly string[];
+  /** Of a cluster on AWS. */
+  readonly awsRegion: string | undefined;
+  /** For an auth method that Vault has built in, and OpenBao as a plugin of the image. */
+  hasAuthMethod(name: string): boolean;
+  /** Lets the nodes reach a public issuer. @throws Error if the stack has to decide how */
+  reachIssuer(issuer: string): void;
+}
+
+const HOSTS = new WeakMap<TerraformStack, LoginHost>();
+
+/** @internal */
+export function offerToLogins(cluster: Construct, host: LoginHost): void {
+  HOSTS.set(TerraformStack.of(cluster), host);
+}
+
+/** The cluster that this stack configures; undefined unless the app has declared it by now. @internal */
+export function hostOf(scope: Construct): LoginHost | undefined {
+  const variable = TerraformStack.of(scope).node.tryFindChild('quorate_environment') as TerraformVariable | undefined;
+  const environment = /"(.+)"/.exec(String(variable?.validation?.[0]?.condition))?.[1];
+  const stacks = scope.node.root.node.findAll().filter(TerraformStack.isStack);
+  const stack = stacks.find(({ node }) => node.id === environment);
+  return stack && HOSTS.get(stack);
+}
+
+/** A token for the ID of the cluster, which `quorate exec` passes to the stack. @internal */
+export function clusterIdIn(scope: Construct): string {
+  const stack = TerraformStack.of(scope);
+  if (!stack.node.tryFindChild(CLUSTER_ID_VARIABLE)) {
+    const variable = pinned(
+      new TerraformVariable(stack, CLUSTER_ID_VARIABLE, { type: 'string', default: '' }),
+      CLUSTER_ID_VARIABLE,
+    );
+    variable.addValidation({
+      condition: `\${var.${CLUSTER_ID_VARIABLE} != ""}`,
+      errorMessage:
+        'Logins are bound to the ID of the cluster. Put "npx quorate exec ENV --" directly before the command.',
+    });
+  }
+  return `\${var.${CLUSTER_ID_VARIABLE}}`;
+}
