@@ -84,7 +84,7 @@ test.each(OUTBOUND)('%s needs approval in a first deploy, too (%#)', (_, closed,
 
 test('a cluster on Google Cloud is told when it gets its egress rule', () => {
   const current = synthesized(OUTBOUND.at(-1)?.[1] ?? {});
-  const { 'google_compute_firewall.no_internet': _, ...released } = current;
+  const { 'google_compute_firewall.quorate_no_internet': _, ...released } = current;
   expect(judged('platform.egressRule', released, current)).toBe('CLIENTS-BREAK');
 });
 

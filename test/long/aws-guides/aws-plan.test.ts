@@ -46,9 +46,9 @@ describe.runIf(HAS_PROVIDER)('a plan of the stack prod, with the real provider o
     expect(plan.exitCode, plan.text).toBe(0);
     for (const slot of ['a', 'b', 'c', 'd', 'e']) {
       for (const type of [
-        'aws_instance.machines',
+        'aws_instance.quorate_machines',
         'quorate_member.members',
-        'aws_lb_target_group_attachment.attachments',
+        'aws_lb_target_group_attachment.quorate_attachments',
       ]) {
         expect(plan.text).toContain(`${type}["${slot}"] will be created`);
       }

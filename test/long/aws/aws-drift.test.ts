@@ -27,11 +27,11 @@ import { OfflinePair } from '../../support/review/offline-pair.js';
 const WITHOUT_MACHINES = `
   this.addOverride('output', undefined);
   for (const type of ['image', 'member', 'cluster']) this.addOverride('resource.quorate_' + type, undefined);
-  this.addOverride('resource.aws_instance.machines.ami', 'ami-0123456789abcdef0');
-  this.addOverride('resource.aws_instance.machines.for_each', '\${tomap({})}');
+  this.addOverride('resource.aws_instance.quorate_machines.ami', 'ami-0123456789abcdef0');
+  this.addOverride('resource.aws_instance.quorate_machines.for_each', '\${tomap({})}');
 `;
 const BACKEND = 'new S3Backend(this, state);';
-const PROTECTED = ['aws_kms_key.seal', 'aws_kms_key.stores', 'aws_s3_bucket.snapshots'];
+const PROTECTED = ['aws_kms_key.quorate_seal', 'aws_kms_key.quorate_stores', 'aws_s3_bucket.quorate_snapshots'];
 
 describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform's state says", DEPLOYS, () => {
   let account: ProdAccount;
@@ -72,7 +72,9 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
     expect(failed.exitCode, failed.text).toBe(1);
     expect(failed.text, failed.text).toContain('BucketAlreadyOwnedByYou');
     const half = await ByHand.in(account);
-    const imported = await world.run(lab, 'terraform', ['import', 'aws_s3_bucket.audit', Bucket], { cwd: stack });
+    const imported = await world.run(lab, 'terraform', ['import', 'aws_s3_bucket.quorate_audit', Bucket], {
+      cwd: stack,
+    });
     expect(imported.exitCode, imported.text).toBe(0);
 
     const { exitCode, text } = await quorate('deploy', '--auto-approve');
@@ -86,7 +88,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
   test.each([
     ["clients: ['10.0.0.0/8'], auditDays: 30, volume: { size: 8 }, outboundHttps: true,", null],
     // The provider plans to move the protected load balancer in place. Offline, the worse case is assumed.
-    ["cidr: '10.77.0.0/16',", [expect.stringContaining('aws_lb.balancer would be destroyed and recreated')]],
+    ["cidr: '10.77.0.0/16',", [expect.stringContaining('aws_lb.quorate_balancer would be destroyed and recreated')]],
   ])('the offline review of %s is at least as severe as the real plan', async (options, refusal) => {
     const configuration = () => JSON.parse(readFileSync(join(account.stack, 'cdk.tf.json'), 'utf8'));
     const [before, edited] = [configuration(), `instanceConnect: true, ...{ ${options} },`];
@@ -136,7 +138,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
   test('a bucket with snapshots gets a lock later, and keeps them', async () => {
     const { lab, world } = account;
     const hand = await ByHand.in(account);
-    const Bucket = hand.idOf('aws_s3_bucket.snapshots');
+    const Bucket = hand.idOf('aws_s3_bucket.quorate_snapshots');
     await hand.aws.s3.putObject({ Bucket, Key: 'earlier.snap', Body: 'a copy' });
     changeStack(lab, 'auditDays: 365,', 'auditDays: 365, snapshotLockDays: 7,');
     await world.actAs('locker', JSON.parse((await quorate('permissions')).stdout).deployer);

@@ -294,7 +294,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
   });
 
   test('keeps a voter that Terraform is told to replace without a convergence', async () => {
-    const replace = ['-target=aws_instance.machines', '-replace=aws_instance.machines["a"]'];
+    const replace = ['-target=aws_instance.quorate_machines', '-replace=aws_instance.quorate_machines["a"]'];
     const apply = await terraformIn(account, 'apply', '-auto-approve', ...replace);
     expect(apply.exitCode).toBe(1);
     expect(apply.text).toMatch(/may not be terminated/);

@@ -136,7 +136,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     const instances = (await world.instancesOf(lab.environment)).filter(({ state }) => state === 'running');
     expect(await restore(onAws, [], 1)).toMatch(new RegExp(`QRT-STILL-EXISTS.*${instances[0]?.instance}`));
     await world.lose(instances.map(({ instance }) => instance));
-    const lostKey = byHand.idOf('aws_kms_key.seal');
+    const lostKey = byHand.idOf('aws_kms_key.quorate_seal');
     await kms.scheduleKeyDeletion({ KeyId: lostKey, PendingWindowInDays: 7 });
     // At the end of the waiting period, KMS deletes the alias with the key. The emulator's time does not pass.
     await kms.deleteAlias({ AliasName: `alias/quorate-${lab.environment}-seal` });
@@ -144,7 +144,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
     const before = await copies();
     await restore(onAws, []);
     expect(await statusOfProd(aws())).toMatchObject({ cluster_id: clusterId, voters: 3, seal: { type: 'awskms' } });
-    expect((await ByHand.in(aws())).idOf('aws_kms_key.seal')).not.toBe(lostKey);
+    expect((await ByHand.in(aws())).idOf('aws_kms_key.quorate_seal')).not.toBe(lostKey);
     expect(await vault(onAws, 'kv get -field=value kv/aws')).toBe('second');
     expect(await copies()).toEqual(expect.arrayContaining([...before]));
     await assertEmptyPlan(aws());

@@ -22,7 +22,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
 
   test('leads from an empty cluster to an application that reads its secret', () =>
     reader.page('guides/secrets-and-logins', async () => {
-      const [lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
+      const [statement, lines = '', database, provider, production] = blocksOf(PAGE, 'ts');
       expect(await reader.next(/Add to the program/)).toContain(lines);
       reader.edit('main.ts', 'app.synth();', `${lines}app.synth();`);
       await reader.next(/lab-config: 14 created/);
@@ -43,6 +43,15 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
       const verdict =
         /NEEDS APPROVAL \S+person: its tokens get the policy people \(and 2 other findings\) · 6 to create/;
       await reader.type('npx quorate exec lab -- npx quorate diff lab-config', verdict, { code: 3 });
+
+      reader.edit(
+        'main.ts',
+        "new ConfigurationStack(app, 'lab-config'",
+        "const config = new ConfigurationStack(app, 'lab-config'",
+      );
+      reader.edit('main.ts', 'app.synth();', `import { Application, Login } from 'quorate';\n${statement}app.synth();`);
+      const sentence = /shop may now read shop\/\*, from AppRole/;
+      await reader.type('npx tsc && npx quorate exec lab -- npx quorate diff lab-config', sentence, { code: 3 });
 
       await reader.type('npx quorate down lab --yes && find . -name "lab-config.tfstate*" | wc -l', /lab is gone.* 0$/);
     }));

@@ -39,23 +39,28 @@ describe.runIf(HAS_RIG)('the stacks of init, with CDKTF and its fork', { timeout
     expect(await type('npm exec --offline --no -- quorate deploy prod --yes')).toContain('nothing to do');
   });
 
-  test.runIf(HAS_PROVIDER)('the fork plans a cluster on AWS', async () => {
+  test.runIf(HAS_PROVIDER)('the fork plans a cluster on AWS with its own bindings', async () => {
     const [dir, stack] = ['aws', 'aws/cdktf.out/stacks/prod'];
     await user.type(`${init} --cdk cdktn --platform aws`, dir);
     expect(await user.type(LIBRARY, dir)).toBe('cdktn\nnode_modules/cdktf');
+    expect(await user.type('npx tsc; ls -d node_modules/@*/provider-aws', dir)).toBe(
+      'node_modules/@cdktn/provider-aws',
+    );
     // A plan does not read the plugin, which cannot be downloaded here.
     const fillIn = `sed -i "s/'FILL-IN'/'acme'/; s/version: 'v0.1.1'/path: 'kms', sha256: '${'a'.repeat(64)}'/" stacks/prod.ts
 gpg --batch --passphrase '' --quick-generate-key ops@example.com default default never
 mkdir -p stacks/holders; gpg --armor --export > stacks/holders/ops.asc; gpgconf --kill all
 node --import tsx main.ts`;
     await user.type(fillIn, dir);
+    // The version of the provider that these bindings ask for cannot be had here.
+    await user.type(`sed -i 's/"version": "6\\.[0-9.]*"/"version": "~> 6.0"/' cdk.tf.json`, stack);
     const { provider, account, stop } = await startPlanning({ dir: join(user.home, dir) }, join(user.home, stack));
     onTestFinished(stop);
     const plan = await user.type('terraform init -no-color; terraform plan -no-color -input=false', stack, {
       ...provider,
       ...account,
     });
-    expect(plan.match(/aws_instance\.machines\S+ will be created/g)).toHaveLength(5);
+    expect(plan.match(/aws_instance\.quorate_machines\S+ will be created/g)).toHaveLength(5);
     expect(plan).toMatch(/debian += 13/);
   });
 });

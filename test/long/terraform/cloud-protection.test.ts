@@ -19,13 +19,13 @@ import { PlannedStack, type StackProps } from '../../support/labs/planned-stack.
 const NAME = 'acme-prod';
 const ABOUT = {
   azure: {
-    key: 'azurerm_key_vault.seal',
-    storage: ['azurerm_storage_account.snapshots', 'azurerm_storage_container.snapshots'],
+    key: 'azurerm_key_vault.quorate_seal',
+    storage: ['azurerm_storage_account.quorate_snapshots', 'azurerm_storage_container.quorate_snapshots'],
     sameKey: Seal.azureKeyVault({ tenantId: TENANT, vaultName: NAME, keyName: 'seal' }),
   },
   google: {
-    key: 'google_kms_crypto_key.seal',
-    storage: ['google_storage_bucket.snapshots'],
+    key: 'google_kms_crypto_key.quorate_seal',
+    storage: ['google_storage_bucket.quorate_snapshots'],
     sameKey: Seal.gcpCkms({ project: PROJECT, region: REGION, keyRing: NAME, cryptoKey: 'seal' }),
   },
 };
@@ -57,7 +57,7 @@ for (const { name, play, location, zones } of CLOUDS) {
     });
 
     test('Terraform destroys neither when they leave the stack', async () => {
-      const group = name === 'azure' ? ['azurerm_resource_group.cluster'] : [];
+      const group = name === 'azure' ? ['azurerm_resource_group.quorate_cluster'] : [];
       const more = name === 'azure' ? { resourceGroup: 'quorate-prod' } : {};
       await declare({ ...withoutSnapshots, seal: sameKey }, more);
       const text = await stack.refusal();
@@ -94,8 +94,8 @@ for (const { name, play, location, zones } of CLOUDS) {
 const STORAGE = {
   azure: {
     parts: [
-      'azurerm_role_assignment.snapshots',
-      'azurerm_storage_management_policy.snapshots',
+      'azurerm_role_assignment.quorate_snapshots',
+      'azurerm_storage_management_policy.quorate_snapshots',
       'quorate_storage_lock.snapshots',
     ],
     location: { service: 'azure', endpoint: 'https://acmeprod.blob.core.windows.net', bucket: 'snapshots' },
@@ -105,16 +105,16 @@ const STORAGE = {
         version: { delete_after_days_since_creation: 42 },
       };
       const rule = { name: 'expire', enabled: true, filters: { blob_types: ['blockBlob'] }, actions };
-      resource.azurerm_storage_management_policy.snapshots.rule = rule;
+      resource.azurerm_storage_management_policy.quorate_snapshots.rule = rule;
     },
   },
   google: {
     parts: ['write', 'read', 'expire'].map((id) => `google_storage_bucket_iam_member.${id}`),
     location: { service: 'google', endpoint: 'https://storage.googleapis.com', bucket: `${NAME}-snapshots` },
     before({ resource }: Json) {
-      const { retention_policy: _, ...bucket } = resource.google_storage_bucket.snapshots;
+      const { retention_policy: _, ...bucket } = resource.google_storage_bucket.quorate_snapshots;
       const lifecycle_rule = { action: { type: 'Delete' }, condition: { age: 28 } };
-      resource.google_storage_bucket.snapshots = { ...bucket, force_destroy: true, lifecycle_rule };
+      resource.google_storage_bucket.quorate_snapshots = { ...bucket, force_destroy: true, lifecycle_rule };
     },
   },
 } as const;
@@ -196,7 +196,12 @@ for (const { name, play, location } of CLOUDS) {
 }
 
 describe.runIf(HAS_PROVIDER)('keys and buckets on AWS that an earlier release deployed, under plain Terraform', () => {
-  const kept = ['aws_kms_key.seal', 'aws_kms_key.stores', 'aws_s3_bucket.snapshots', 'aws_s3_bucket.audit'];
+  const kept = [
+    'aws_kms_key.quorate_seal',
+    'aws_kms_key.quorate_stores',
+    'aws_s3_bucket.quorate_snapshots',
+    'aws_s3_bucket.quorate_audit',
+  ];
   // The state is written, not applied: the account has none of its objects.
   const options = ['-refresh=false', ...[...kept, 'quorate_preflight.preflight'].map((one) => `-target=${one}`)];
   const region = 'eu-west-1';
@@ -240,8 +245,11 @@ describe.runIf(HAS_PROVIDER)('keys and buckets on AWS that an earlier release de
     await declare({ snapshots: Snapshots.every('1h'), deletionProtection: false }, { auditDays: 30 });
     const graph = await stack.succeeds('graph', '-type=plan');
     const needs = (from: string, to: string) => graph.includes(`${from} (expand)" -> "[root] ${to} (expand)"`);
-    for (const bucket of ['aws_s3_bucket.snapshots', 'aws_s3_bucket.audit'])
-      expect([needs(bucket, 'aws_kms_key.seal'), needs(bucket, 'aws_kms_key.stores')], bucket).toEqual([true, true]);
+    for (const bucket of ['aws_s3_bucket.quorate_snapshots', 'aws_s3_bucket.quorate_audit'])
+      expect([needs(bucket, 'aws_kms_key.quorate_seal'), needs(bucket, 'aws_kms_key.quorate_stores')], bucket).toEqual([
+        true,
+        true,
+      ]);
   });
 
   test('a cluster keeps its key without deletion protection too', async () => {

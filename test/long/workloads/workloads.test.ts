@@ -28,8 +28,15 @@ import { soakOnly } from '../../support/soak.js';
 import { until } from '../../support/until.js';
 
 const GUIDE = 'guides/workloads';
-const OPTIONS = runInNewContext(`({ ${blocksOf(GUIDE, 'ts').join('\n')} })`);
-const [githubJob = '', gitlabJob = '', podSpec = '', reviewerManifest = ''] = blocksOf(GUIDE, 'yaml');
+const OPTIONS = runInNewContext(`({ ${blocksOf(GUIDE, 'ts').at(-1)} })`);
+/** The guide's clients are those of an application. These roles have their own names and audience. */
+const withRoles = (text = '') =>
+  text
+    .replaceAll('CLUSTER-ID', 'vault-prod')
+    .replaceAll('shop/config', 'app/config')
+    .replace(/role(: |=)shop/, 'role$1deploy')
+    .replace('role = "shop"', 'role = "app"');
+const [githubJob = '', gitlabJob = '', podSpec = '', reviewerManifest = ''] = blocksOf(GUIDE, 'yaml').map(withRoles);
 
 /** The claims of GitHub's "OpenID Connect reference". */
 const GITHUB = {
@@ -243,7 +250,10 @@ describe
   test(`a vault agent renders every version of a secret throughout an upgrade to ${to}`, async () => {
     const file = (name: string) => path.join(lab.home, name);
     writeFileSync(file('token'), await podToken('agent'));
-    const configuration = blocksOf(GUIDE, 'hcl')[0]?.replace(/\/var\/run\/secrets\/vault|\/run\/app/g, lab.home);
+    const configuration = withRoles(blocksOf(GUIDE, 'hcl')[0]).replace(
+      /\/var\/run\/secrets\/vault|\/run\/app/g,
+      lab.home,
+    );
     writeFileSync(file('agent.hcl'), `${configuration}\ntemplate_config { static_secret_render_interval = "1s" }`);
     const log: string[] = [];
     const agent = lab.start('timeout', ['900', 'vault', 'agent', `-config=${file('agent.hcl')}`], {

@@ -17,7 +17,12 @@ const ADDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** The plugin with which OpenBao reaches this key service, built once for each state of its source. */
-export async function sealPlugin(name: 'awskms' | 'azurekeyvault' | 'pkcs11'): Promise<ImagePlugin> {
+export function sealPlugin(name: 'awskms' | 'azurekeyvault' | 'pkcs11'): Promise<ImagePlugin> {
+  return fixturePlugin(name);
+}
+
+/** A plugin from `fixtures/NAME-plugin`. */
+export async function fixturePlugin(name: string): Promise<ImagePlugin> {
   const source = path.resolve(`test/support/agent/fixtures/${name}-plugin`);
   const added = ADDED[name] ?? {};
   const state = createHash('sha256').update(JSON.stringify(added));

@@ -74,12 +74,15 @@ export class ByHand {
     const { ec2, elb } = this.aws;
     await ec2.stopInstances({ InstanceIds: [stopped] });
     await ec2.modifyInstanceAttribute({ InstanceId: exposed, DisableApiTermination: { Value: false } });
-    await elb.deregisterTargets({ TargetGroupArn: this.idOf('aws_lb_target_group.api'), Targets: [{ Id: detached }] });
-    await ec2.revokeSecurityGroupIngress({
-      GroupId: this.idOf('aws_security_group.members'),
-      SecurityGroupRuleIds: [this.idOf('aws_vpc_security_group_ingress_rule.operators_ssh_1')],
+    await elb.deregisterTargets({
+      TargetGroupArn: this.idOf('aws_lb_target_group.quorate_api'),
+      Targets: [{ Id: detached }],
     });
-    await this.#forgetRules(['aws_vpc_security_group_ingress_rule.operators_ssh_1']);
+    await ec2.revokeSecurityGroupIngress({
+      GroupId: this.idOf('aws_security_group.quorate_members'),
+      SecurityGroupRuleIds: [this.idOf('aws_vpc_security_group_ingress_rule.quorate_operators_ssh_10_1_0_0_24')],
+    });
+    await this.#forgetRules(['aws_vpc_security_group_ingress_rule.quorate_operators_ssh_10_1_0_0_24']);
   }
 
   /** Changes a setting of objects, or takes it away. Returns their addresses. */

@@ -10,7 +10,7 @@ type Values = Readonly<Record<string, unknown>>;
 
 /** A resource of a synthesised stack. */
 export interface Block {
-  /** `aws_vpc.network` */
+  /** `aws_vpc.quorate_network` */
   readonly address: string;
   readonly type: string;
   readonly values: Values;

@@ -83,7 +83,9 @@ test('the compiler rejects names that differ from the types', () => {
 });
 
 test('the factories of every export are tracked', () => {
-  const factories = Object.values(library).flatMap((owner) =>
+  // A login rejects an unknown option, and a peer has no options.
+  const { Login: _login, Peer: _peer, ...owners } = library;
+  const factories = Object.values(owners).flatMap((owner) =>
     Object.values(Object.getOwnPropertyDescriptors(owner)).filter(({ value }) => typeof value === 'function'),
   );
   expect(factories.length).toBeGreaterThan(20);

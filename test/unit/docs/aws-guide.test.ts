@@ -10,14 +10,14 @@ const HOURS = 730;
 
 describe('the costs in the guide for AWS', () => {
   const { resource } = JSON.parse(readFileSync('test/unit/stacks/golden/prod.json', 'utf8'));
-  const template = resource.aws_launch_template.machines;
+  const template = resource.aws_launch_template.quorate_machines;
   const [, section = ''] = GUIDE.split('## What it costs');
   const stated = (pattern: string) => Number(new RegExp(pattern).exec(section)?.[1]);
   const price = (name: string) => stated(`${name}\\s+(\\d+(?:\\.\\d+)?)`);
   const count = (type: string) => Object.keys(resource[type]).length;
 
   test('are those of what the stack prod makes and of its secrets, at the prices that the guide names', () => {
-    const machines = Object.keys(resource.aws_instance.machines.for_each).length;
+    const machines = Object.keys(resource.aws_instance.quorate_machines.for_each).length;
     const endpoints = Object.values<{ subnet_ids?: string[] }>(resource.aws_vpc_endpoint);
     const parts = [
       HOURS * machines * stated(`${template.instance_type}\` \\(([\\d.]+) an hour`),

@@ -73,14 +73,16 @@ function section(declaration: Documented, all: readonly Documented[]): string[] 
   ];
 }
 
-const isPublic = (node: ts.ClassElement): node is ts.MethodDeclaration | ts.PropertyDeclaration =>
-  (ts.isMethodDeclaration(node) || ts.isPropertyDeclaration(node)) &&
+type Member = ts.MethodDeclaration | ts.PropertyDeclaration | ts.GetAccessorDeclaration;
+
+const isPublic = (node: ts.ClassElement): node is Member =>
+  (ts.isMethodDeclaration(node) || ts.isPropertyDeclaration(node) || ts.isGetAccessor(node)) &&
   !ts.isPrivateIdentifier(node.name) &&
   textOf(node) !== '' &&
   !(ts.getCombinedModifierFlags(node) & (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) &&
   ts.getJSDocTags(node).every(({ tagName }) => tagName.text !== 'internal');
 
-function member(node: ts.MethodDeclaration | ts.PropertyDeclaration): string {
+function member(node: Member): string {
   const owner =
     ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Static ? nameOf(node.parent as ts.ClassDeclaration) : '';
   const takes = ts.isMethodDeclaration(node) ? `(${node.parameters.map(parameter).join(', ')})` : '';

@@ -71,7 +71,7 @@ describe.each([
     expect(buckets.length).toBeGreaterThan(0);
     expect(encrypted).toEqual(buckets);
     expect(JSON.stringify(of('aws_s3_bucket_server_side_encryption_configuration'))).toContain('"aws:kms"');
-    expect(JSON.stringify(one('aws_launch_template.machines')['block_device_mappings'])).toContain(
+    expect(JSON.stringify(one('aws_launch_template.quorate_machines')['block_device_mappings'])).toContain(
       '"encrypted":"true"',
     );
   });
@@ -98,9 +98,9 @@ describe.each([
     const gateways = stack.blocks.filter(({ type }) => /internet_gateway|nat_gateway|eip|_egress_only/.test(type));
     expect(gateways).toEqual([]);
     for (const { values } of of('aws_subnet')) expect(values['map_public_ip_on_launch']).toBe(false);
-    expect(one('aws_lb.balancer')['internal']).toBe(true);
+    expect(one('aws_lb.quorate_balancer')['internal']).toBe(true);
     expect(stack.text).not.toMatch(/0\.0\.0\.0\/0|::\/0/);
-    expect(one('aws_default_security_group.default')).toMatchObject({ ingress: [], egress: [] });
+    expect(one('aws_default_security_group.quorate_default')).toMatchObject({ ingress: [], egress: [] });
   });
 
   it('lets operators in from the named networks only, and clients to the load balancer and where it redirects', () => {
@@ -110,20 +110,20 @@ describe.each([
       values['cidr_ipv4'],
       values['to_port'],
     ]);
-    const cidr = one('aws_vpc.network')['cidr_block'];
+    const cidr = one('aws_vpc.quorate_network')['cidr_block'];
     expect(seen).toEqual([
-      ['${aws_security_group.balancer.id}', cidr, 8200],
-      ['${aws_security_group.balancer.id}', '10.1.0.0/24', 8200],
-      ['${aws_security_group.members.id}', cidr, 8205],
-      ['${aws_security_group.members.id}', '10.1.0.0/24', 8205],
-      ['${aws_security_group.members.id}', '10.1.0.0/24', 8200],
-      ['${aws_security_group.members.id}', '10.1.0.0/24', 8202],
-      ['${aws_security_group.members.id}', '10.1.0.0/24', 22],
+      ['${aws_security_group.quorate_balancer.id}', '10.1.0.0/24', 8200],
+      ['${aws_security_group.quorate_balancer.id}', cidr, 8200],
+      ['${aws_security_group.quorate_members.id}', '10.1.0.0/24', 8205],
+      ['${aws_security_group.quorate_members.id}', cidr, 8205],
+      ['${aws_security_group.quorate_members.id}', '10.1.0.0/24', 8200],
+      ['${aws_security_group.quorate_members.id}', '10.1.0.0/24', 8202],
+      ['${aws_security_group.quorate_members.id}', '10.1.0.0/24', 22],
     ]);
   });
 
   it('requires tokens for the metadata service, with a hop limit of 1', () => {
-    expect(one('aws_launch_template.machines')['metadata_options']).toEqual({
+    expect(one('aws_launch_template.quorate_machines')['metadata_options']).toEqual({
       http_endpoint: 'enabled',
       http_tokens: 'required',
       http_put_response_hop_limit: 1,
@@ -148,31 +148,33 @@ describe.each([
   it('lets an engine only use the seal key, and lets an agent write and hide snapshots but delete no version', () => {
     const ofRole = (role: string) =>
       of('aws_iam_role_policy')
-        .filter(({ values }) => values['role'] === `\${aws_iam_role.${role}.id}`)
+        .filter(({ values }) => values['role'] === `\${aws_iam_role.quorate_${role}.id}`)
         .flatMap(({ values }) => policyText.parse(JSON.parse(String(values['policy']))).Statement)
         .filter(({ Effect }) => Effect === 'Allow')
         .flatMap(({ Action, Resource = [] }) => Action.map((action) => `${action} ${Resource.join()}`));
-    const key = '${aws_kms_key.seal.arn}';
+    const key = '${aws_kms_key.quorate_seal.arn}';
     expect(ofRole('engine')).toEqual([`kms:Encrypt ${key}`, `kms:Decrypt ${key}`, `kms:DescribeKey ${key}`]);
     expect(ofRole('node').sort()).toEqual(
       [
         'cloudwatch:PutMetricData *',
-        'kms:Decrypt ${aws_kms_key.stores.arn}',
-        'kms:GenerateDataKey ${aws_kms_key.stores.arn}',
-        's3:AbortMultipartUpload ${aws_s3_bucket.snapshots.arn}/*',
-        's3:DeleteObject ${aws_s3_bucket.snapshots.arn}/*',
-        's3:GetObject ${aws_s3_bucket.snapshots.arn}/*',
-        's3:ListBucket ${aws_s3_bucket.snapshots.arn}',
-        's3:PutObject ${aws_s3_bucket.snapshots.arn}/*',
+        'kms:Decrypt ${aws_kms_key.quorate_stores.arn}',
+        'kms:GenerateDataKey ${aws_kms_key.quorate_stores.arn}',
+        's3:AbortMultipartUpload ${aws_s3_bucket.quorate_snapshots.arn}/*',
+        's3:DeleteObject ${aws_s3_bucket.quorate_snapshots.arn}/*',
+        's3:GetObject ${aws_s3_bucket.quorate_snapshots.arn}/*',
+        's3:ListBucket ${aws_s3_bucket.quorate_snapshots.arn}',
+        's3:PutObject ${aws_s3_bucket.quorate_snapshots.arn}/*',
         ...(id === 'prod' ? AUDIT : []),
-        'sts:AssumeRole ${aws_iam_role.engine.arn}',
+        'sts:AssumeRole ${aws_iam_role.quorate_engine.arn}',
       ].sort(),
     );
   });
 
   it('lets no agent delete or replace the audit log', () => {
-    const denied = policies().filter((one) => one.address === 'aws_iam_role_policy.snapshots' && one.Effect === 'Deny');
-    const Resource = ['${aws_s3_bucket.snapshots.arn}/audit/*'];
+    const denied = policies().filter(
+      (one) => one.address === 'aws_iam_role_policy.quorate_snapshots' && one.Effect === 'Deny',
+    );
+    const Resource = ['${aws_s3_bucket.quorate_snapshots.arn}/audit/*'];
     expect(denied).toMatchObject([
       { Action: ['s3:DeleteObject'], Resource },
       { Action: ['s3:PutObject'], Resource, Condition: { Null: { 's3:if-none-match': 'true' } } },
@@ -180,7 +182,7 @@ describe.each([
   });
 
   it('expires hidden snapshots after their retention, the audit log after a year, and never the newest snapshot', () => {
-    expect(one('aws_s3_bucket_lifecycle_configuration.snapshots')['rule']).toEqual([
+    expect(one('aws_s3_bucket_lifecycle_configuration.quorate_snapshots')['rule']).toEqual([
       expect.objectContaining({
         filter: [{ prefix: '' }],
         expiration: [{ expired_object_delete_marker: true }],
@@ -190,7 +192,7 @@ describe.each([
     ]);
   });
 
-  const ACCOUNT = { AWS: 'arn:aws:iam::${data.aws_caller_identity.current.account_id}:root' };
+  const ACCOUNT = { AWS: 'arn:aws:iam::${data.aws_caller_identity.quorate_current.account_id}:root' };
   const allowedOn = (address: string, ...actions: readonly string[]) =>
     policies().filter(
       (one) =>
@@ -198,18 +200,18 @@ describe.each([
     );
 
   it("lets only the engine's role use the seal key, also after the role was recreated", () => {
-    expect(allowedOn('aws_kms_key.seal', 'kms:Decrypt', 'kms:Encrypt', 'kms:GenerateDataKey')).toEqual([
+    expect(allowedOn('aws_kms_key.quorate_seal', 'kms:Decrypt', 'kms:Encrypt', 'kms:GenerateDataKey')).toEqual([
       {
-        address: 'aws_kms_key.seal',
+        address: 'aws_kms_key.quorate_seal',
         Sid: 'NodesUnseal',
         Effect: 'Allow',
         Principal: ACCOUNT,
         Action: ['kms:Encrypt', 'kms:Decrypt', 'kms:DescribeKey'],
         Resource: ['*'],
-        Condition: { ArnEquals: { 'aws:PrincipalArn': '${aws_iam_role.engine.arn}' } },
+        Condition: { ArnEquals: { 'aws:PrincipalArn': '${aws_iam_role.quorate_engine.arn}' } },
       },
     ]);
-    expect(one('aws_iam_role.engine')).toMatchObject({
+    expect(one('aws_iam_role.quorate_engine')).toMatchObject({
       name: `quorate-${id}-eu-west-1-engine`,
       lifecycle: { ignore_changes: ['name'] },
     });
@@ -224,7 +226,7 @@ describe.each([
   });
 
   it('lets the key of the buckets be used through S3 only, by roles whose own policy allows it', () => {
-    const [use, ...more] = allowedOn('aws_kms_key.stores', 'kms:GenerateDataKey', 'kms:Decrypt');
+    const [use, ...more] = allowedOn('aws_kms_key.quorate_stores', 'kms:GenerateDataKey', 'kms:Decrypt');
     expect(more).toEqual([]);
     expect(use).toMatchObject({
       Principal: ACCOUNT,
@@ -271,48 +273,48 @@ describe.each([
     );
     expect(guarded.map(({ address }) => address).sort()).toEqual(
       [
-        'aws_kms_key.seal',
-        'aws_kms_key.stores',
-        ...(id === 'prod' ? ['aws_s3_bucket.audit'] : []),
-        'aws_s3_bucket.snapshots',
+        'aws_kms_key.quorate_seal',
+        'aws_kms_key.quorate_stores',
+        ...(id === 'prod' ? ['aws_s3_bucket.quorate_audit'] : []),
+        'aws_s3_bucket.quorate_snapshots',
       ].sort(),
     );
     expect(one('quorate_cluster.cluster')['deletion_protection']).toBe(true);
-    expect(one('aws_lb.balancer')['enable_deletion_protection']).toBe(true);
+    expect(one('aws_lb.quorate_balancer')['enable_deletion_protection']).toBe(true);
   });
 
   it('protects machines from termination, and creates their successors first', () => {
     for (const address of [
-      'aws_instance.machines',
+      'aws_instance.quorate_machines',
       'quorate_member.members',
-      'aws_lb_target_group_attachment.attachments',
+      'aws_lb_target_group_attachment.quorate_attachments',
     ]) {
       expect(one(address)['lifecycle']).toMatchObject({ create_before_destroy: true });
     }
-    expect(one('aws_instance.machines')['disable_api_termination']).toBe(true);
+    expect(one('aws_instance.quorate_machines')['disable_api_termination']).toBe(true);
   });
 
   it('replaces a machine instead of stopping it for a change', () => {
-    const machines = one('aws_instance.machines');
+    const machines = one('aws_instance.quorate_machines');
     expect(machines['user_data_replace_on_change']).toBe(true);
     expect(machines).not.toHaveProperty('instance_type');
     expect(machines).not.toHaveProperty('root_block_device');
   });
 
-  it("replaces machines when their user data changes, except for the operators' key", () => {
-    const machines = one('aws_instance.machines');
+  it("replaces machines when their user data changes, except for the operators' key and the networks", () => {
+    const machines = one('aws_instance.quorate_machines');
     const reported = JSON.parse(String(machines['user_data']));
-    const birth = one('terraform_data.birth')['input'];
-    expect(birth).toEqual({ ...reported, slot: '', access: { ...reported.access, operator_key: '' } });
+    const birth = one('terraform_data.quorate_birth')['input'];
+    expect(birth).toEqual({ ...reported, slot: '', access: undefined });
     expect(machines['lifecycle']).toEqual({
       create_before_destroy: true,
       ignore_changes: ['user_data'],
-      replace_triggered_by: ['terraform_data.birth'],
+      replace_triggered_by: ['terraform_data.quorate_birth'],
     });
   });
 
   it('gives machines user data that is public JSON of allowed size and is not executed', () => {
-    const text = String(one('aws_instance.machines')['user_data'])
+    const text = String(one('aws_instance.quorate_machines')['user_data'])
       .replace('${each.key}', 'a')
       .replace('${quorate_operator.operator.public_key}', `ssh-ed25519 ${'A'.repeat(68)} quorate`);
     expect(text.length).toBeLessThan(USER_DATA_LIMIT);
@@ -321,8 +323,12 @@ describe.each([
 
   it('sets up the cluster only after every machine is enrolled and attached', () => {
     const cluster = one('quorate_cluster.cluster');
-    expect(cluster['depends_on']).toEqual(['aws_lb_target_group_attachment.attachments']);
-    expect(cluster['seal']).toEqual({ type: 'awskms', region: 'eu-west-1', kms_key_id: '${aws_kms_key.seal.arn}' });
+    expect(cluster['depends_on']).toEqual(['aws_lb_target_group_attachment.quorate_attachments']);
+    expect(cluster['seal']).toEqual({
+      type: 'awskms',
+      region: 'eu-west-1',
+      kms_key_id: '${aws_kms_key.quorate_seal.arn}',
+    });
     expect(one('quorate_member.members')['machine_id']).toBe('${each.key}-${substr(each.value.id, -8, 8)}');
   });
 
@@ -339,7 +345,10 @@ describe.each([
 });
 
 /** Permissions for shipping audit logs, if the stack has a bucket for them. */
-const AUDIT = ['kms:GenerateDataKey ${aws_kms_key.stores.arn}', 's3:PutObject ${aws_s3_bucket.audit.arn}/*'];
+const AUDIT = [
+  'kms:GenerateDataKey ${aws_kms_key.quorate_stores.arn}',
+  's3:PutObject ${aws_s3_bucket.quorate_audit.arn}/*',
+];
 
 const TAGGED =
   /^aws_(vpc|subnet|route_table|security_group|vpc_endpoint|launch_template|instance|iam_role|kms_key|lb|lb_target_group|s3_bucket|route53_zone|cloudwatch_metric_alarm)$/;

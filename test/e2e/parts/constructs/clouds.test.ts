@@ -123,13 +123,13 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   test('has no lifecycle rule that expires a current copy, and keeps the audit log for a year', () => {
     const { resource } = synth();
     if (name === 'google') {
-      expect(resource.google_storage_bucket.snapshots).toMatchObject({
+      expect(resource.google_storage_bucket.quorate_snapshots).toMatchObject({
         lifecycle_rule: { condition: { age: 365, matches_prefix: ['audit/'] } },
         retention_policy: { retention_period: String(28 * 86_400), is_locked: false },
       });
       return;
     }
-    const { rule } = resource.azurerm_storage_management_policy.snapshots;
+    const { rule } = resource.azurerm_storage_management_policy.quorate_snapshots;
     const actionsOn = (blob: string) =>
       rule.flatMap(({ filters, actions }: Json) =>
         filters.prefix_match.some((prefix: string) => `snapshots/${blob}`.startsWith(prefix)) ? [actions] : [],
@@ -207,9 +207,12 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   });
 
   test.runIf(name === 'google')("denies public addresses in an existing subnet, once Google's APIs are allowed", () => {
-    const { no_internet, google_apis } = synth({ ...every, cidr: '11.1.4.0/24' }).resource.google_compute_firewall;
+    const { quorate_no_internet: no_internet, quorate_google_apis: google_apis } = synth({
+      ...every,
+      cidr: '11.1.4.0/24',
+    }).resource.google_compute_firewall;
     expect(no_internet).toMatchObject({ direction: 'EGRESS', deny: [{ protocol: 'all' }] });
-    expect(no_internet.depends_on).toContain('google_compute_firewall.google_apis');
+    expect(no_internet.depends_on).toContain('google_compute_firewall.quorate_google_apis');
     expect(google_apis.priority).toBeLessThan(no_internet.priority);
     const denied = new BlockList();
     for (const range of no_internet.destination_ranges)

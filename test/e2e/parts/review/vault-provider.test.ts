@@ -40,6 +40,7 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     VAULT_ADDR: `http://${ADDRESS}`,
     VAULT_TOKEN: 'root',
     TF_VAR_quorate_environment: 'prod',
+    TF_VAR_quorate_cluster_id: '136474f0-599b-5f58-0c3a-6b88d0000000',
     TF_VAR_quorate_endpoint: 'https://vault.example',
   };
 
@@ -165,6 +166,26 @@ describe.runIf(HAS_VAULT_PROVIDER)('the configuration stack', () => {
     const { offline, real, refusal } = await reviews(() => undefined, base.replaceAll('bob', 'carol'));
     for (const { findings } of [real, offline])
       expect(findings.map(({ title }) => title)).toEqual(['administrator bob removed', 'administrator carol added']);
+    expect(refusal).toBeUndefined();
+  });
+
+  test('a first application with AWS and GitHub is one sentence, in a review of at most ten lines', async () => {
+    const logins = `Login.awsRole('arn:aws:iam::123456789012:role/shop'), Login.github({ repositoryId: 74, ref: 'refs/heads/main' })`;
+    const main = mainWith()
+      .replace(
+        'new ConfigurationStack',
+        "import { Application, Login } from 'quorate';\nconst config = new ConfigurationStack",
+      )
+      .replace('app.synth', `new Application(config, 'shop', { reads: ['shop/*'], logins: [${logins}] });\napp.synth`);
+    writeFileSync(join(lab.dir, 'main.ts'), main);
+    await lab.run(process.execPath, ['--import', 'tsx', 'main.ts']);
+    const { offline, real, refusal } = await reviews(() => undefined, readFileSync(join(dir, 'cdk.tf.json'), 'utf8'));
+    const sentence =
+      /^shop may now read shop\/\*, from role \S+shop, or auth\/github with ref refs\/heads\/main and repository_id 74$/;
+    for (const { findings } of [real, offline])
+      expect(findings).toMatchObject([{ title: expect.stringMatching(sentence) }]);
+    const text = await render(real, 'terminal');
+    expect(text.trimEnd().split('\n').length, text).toBeLessThanOrEqual(10);
     expect(refusal).toBeUndefined();
   });
 

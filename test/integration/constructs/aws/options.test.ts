@@ -67,20 +67,22 @@ describe('a cluster on AWS', () => {
 
   it('takes clients on the port of the stack, and connects them to the usual port of the nodes', () => {
     const stack = stackWith({}, { port: 443 });
-    expect(valuesOf(stack, 'aws_lb_listener.api')).toMatchObject({ port: 443 });
-    expect(valuesOf(stack, 'aws_lb_target_group.api')).toMatchObject({ port: 8200 });
-    const rule = valuesOf(stack, 'aws_vpc_security_group_ingress_rule.clients_1');
+    expect(valuesOf(stack, 'aws_lb_listener.quorate_api')).toMatchObject({ port: 443 });
+    expect(valuesOf(stack, 'aws_lb_target_group.quorate_api')).toMatchObject({ port: 8200 });
+    const rule = valuesOf(stack, 'aws_vpc_security_group_ingress_rule.quorate_clients_10_1_0_0_24');
     expect(rule).toMatchObject({ from_port: 443, to_port: 443 });
-    expect(valuesOf(stack, 'aws_lb_target_group_attachment.attachments')).not.toHaveProperty('port');
+    expect(valuesOf(stack, 'aws_lb_target_group_attachment.quorate_attachments')).not.toHaveProperty('port');
   });
 
   it('shows clients a certificate of another authority on a port of its own, by machines that are born with it', () => {
     const certificate = Certificate.fromCommand(['sign']);
     const stack = stackWith({}, { names: ['vault.example.com'], certificate });
-    expect(valuesOf(stack, 'aws_lb_target_group_attachment.attachments')).toMatchObject({ port: 8204 });
-    expect(valuesOf(stack, 'aws_vpc_security_group_ingress_rule.from_named')).toMatchObject({ from_port: 8204 });
-    expect(valuesOf(stack, 'terraform_data.birth')).toMatchObject({ input: { named: true } });
-    expect(valuesOf(stackWith({}), 'terraform_data.birth')).not.toHaveProperty('input.named');
+    expect(valuesOf(stack, 'aws_lb_target_group_attachment.quorate_attachments')).toMatchObject({ port: 8204 });
+    expect(valuesOf(stack, 'aws_vpc_security_group_ingress_rule.quorate_from_named')).toMatchObject({
+      from_port: 8204,
+    });
+    expect(valuesOf(stack, 'terraform_data.quorate_birth')).toMatchObject({ input: { named: true } });
+    expect(valuesOf(stackWith({}), 'terraform_data.quorate_birth')).not.toHaveProperty('input.named');
   });
 
   it('bakes images on a builder that operators reach, and boots machines from them', () => {
@@ -90,12 +92,12 @@ describe('a cluster on AWS', () => {
       ec2: {
         region: 'eu-west-1',
         copies: ['eu-central-1'],
-        subnet_id: '${aws_subnet.private_1.id}',
-        security_group_ids: ['${aws_security_group.members.id}'],
+        subnet_id: '${aws_subnet.quorate_private_1.id}',
+        security_group_ids: ['${aws_security_group.quorate_members.id}'],
         public_address: false,
       },
     });
-    expect(valuesOf(stack, 'aws_instance.machines')['ami']).toBe('${quorate_image.image.ami}');
+    expect(valuesOf(stack, 'aws_instance.quorate_machines')['ami']).toBe('${quorate_image.image.ami}');
     expect(stack.text).not.toContain('data.aws_ami');
   });
 
@@ -115,15 +117,15 @@ describe('a cluster on AWS', () => {
 
   it('lets an Instance Connect endpoint reach port 22 of the machines and nothing else', () => {
     const stack = stackWith({ instanceConnect: true });
-    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.instance_connect')).toMatchObject({
-      referenced_security_group_id: '${aws_security_group.members.id}',
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.quorate_instance_connect')).toMatchObject({
+      referenced_security_group_id: '${aws_security_group.quorate_members.id}',
       from_port: 22,
       to_port: 22,
     });
-    expect(valuesOf(stack, 'aws_ec2_instance_connect_endpoint.operators')['security_group_ids']).toEqual([
-      '${aws_security_group.instance_connect.id}',
+    expect(valuesOf(stack, 'aws_ec2_instance_connect_endpoint.quorate_operators')['security_group_ids']).toEqual([
+      '${aws_security_group.quorate_instance_connect.id}',
     ]);
-    const reported = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
+    const reported = JSON.parse(String(valuesOf(stack, 'aws_instance.quorate_machines')['user_data']));
     expect(reported.access.operators).toEqual([...BASE.operators, reported.access.members[0]]);
   });
 
@@ -131,8 +133,8 @@ describe('a cluster on AWS', () => {
     const stack = stackWith({ instanceConnect: true, builder: {}, tags: { owner: 'platform' } });
     const { ec2 } = valuesOf(stack, 'quorate_image.image') as { ec2: Record<string, unknown> };
     expect(ec2['instance_connect']).toEqual({
-      id: '${aws_ec2_instance_connect_endpoint.operators.id}',
-      dns_name: '${aws_ec2_instance_connect_endpoint.operators.dns_name}',
+      id: '${aws_ec2_instance_connect_endpoint.quorate_operators.id}',
+      dns_name: '${aws_ec2_instance_connect_endpoint.quorate_operators.dns_name}',
     });
     for (const tags of [ec2['tags'], valuesOf(stack, 'quorate_preflight.preflight')['tags']]) {
       expect(tags).toMatchObject({ owner: 'platform' });
@@ -146,10 +148,10 @@ describe('a cluster on AWS', () => {
       'monitoring',
       'sts',
     ]);
-    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.storage')['prefix_list_id']).toBe(
-      '${data.aws_prefix_list.s3.id}',
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.quorate_storage')['prefix_list_id']).toBe(
+      '${data.aws_prefix_list.quorate_s3.id}',
     );
-    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.present_endpoints')).toMatchObject({
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.quorate_present_endpoints')).toMatchObject({
       cidr_ipv4: NETWORK.cidr,
       to_port: 443,
     });
@@ -158,15 +160,15 @@ describe('a cluster on AWS', () => {
   it('lets operators reach the load balancer like clients', () => {
     const admitted = stackWith({ clients: ['10.7.0.0/16'] })
       .blocks.filter(({ type }) => type === 'aws_vpc_security_group_ingress_rule')
-      .filter(({ values }) => values['security_group_id'] === '${aws_security_group.balancer.id}')
+      .filter(({ values }) => values['security_group_id'] === '${aws_security_group.quorate_balancer.id}')
       .map(({ values }) => values['cidr_ipv4']);
-    expect(admitted).toEqual(['10.7.0.0/16', ...BASE.operators]);
+    expect(admitted).toEqual([...BASE.operators, '10.7.0.0/16']);
   });
 
   it('lets engines reach each named database or directory by a rule of its own, and nothing else', () => {
     const stack = stackWith({ reach: [{ network: '10.9.0.0/24', port: 5432 }] });
-    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.reach_1')).toMatchObject({
-      security_group_id: '${aws_security_group.members.id}',
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.quorate_reach_10_9_0_0_24_5432')).toMatchObject({
+      security_group_id: '${aws_security_group.quorate_members.id}',
       cidr_ipv4: '10.9.0.0/24',
       from_port: 5432,
       to_port: 5432,
@@ -178,15 +180,17 @@ describe('a cluster on AWS', () => {
   it('routes outboundHttps through a NAT gateway in the same zone, and creates none in an existing VPC', () => {
     const stack = stackWith({ outboundHttps: true });
     const value = (address: string, name: string) => valuesOf(stack, address)[name];
-    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.outbound_https')).toMatchObject({
+    expect(valuesOf(stack, 'aws_vpc_security_group_egress_rule.quorate_outbound_https')).toMatchObject({
       cidr_ipv4: '0.0.0.0/0',
       from_port: 443,
       to_port: 443,
     });
-    const table = value('aws_route_table_association.private_2', 'route_table_id');
-    expect(table).toBe('${aws_route.nat_2.route_table_id}');
-    expect(value('aws_vpc_endpoint.s3', 'route_table_ids')).toContain(table);
-    expect(value('aws_subnet.nat_2', 'availability_zone')).toBe(value('aws_subnet.private_2', 'availability_zone'));
+    const table = value('aws_route_table_association.quorate_private_2', 'route_table_id');
+    expect(table).toBe('${aws_route.quorate_nat_2.route_table_id}');
+    expect(value('aws_vpc_endpoint.quorate_s3', 'route_table_ids')).toContain(table);
+    expect(value('aws_subnet.quorate_nat_2', 'availability_zone')).toBe(
+      value('aws_subnet.quorate_private_2', 'availability_zone'),
+    );
     expect(stack.blocks.filter(({ address, type }) => address.startsWith('aws_') && !(type in CALLS))).toEqual([]);
     const gateways = ({ blocks }: typeof stack) => blocks.filter(({ type }) => type === 'aws_nat_gateway').length;
     expect([stack, stackWith({}), stackWith({ outboundHttps: true, vpc: NETWORK })].map(gateways)).toEqual([3, 0, 0]);
@@ -202,18 +206,20 @@ describe('a cluster on AWS', () => {
   it('lets clients of a public load balancer through the packet filter of the machines, with their own addresses', () => {
     const publicBalancer = { subnetIds: ['subnet-7', 'subnet-8', 'subnet-9'], allow: ['203.0.113.0/24'] };
     const stack = stackWith({ vpc: NETWORK, publicBalancer });
-    const reported = JSON.parse(String(valuesOf(stack, 'aws_instance.machines')['user_data']));
-    expect(reported.access.balancers).toEqual(expect.arrayContaining(['203.0.113.0/24', NETWORK.cidr]));
+    expect(valuesOf(stack, 'quorate_member.members')['networks']).toMatchObject({
+      balancers: expect.arrayContaining(['203.0.113.0/24', NETWORK.cidr]),
+    });
   });
 
   it('destroys machines before the rules, routes and endpoints that they need', () => {
-    const ways = /security_group_(in|e)gress_rule|_endpoint|route_table_association/;
+    // No machine needs the rules for the clients of the VPC.
+    const ways = /gress_rule\.(?!.*10_20_0_0_20)|_endpoint\.|route_table_association/;
     for (const options of [
       {},
       { instanceConnect: true, builder: {}, reach: [{ network: '10.9.0.0/28', port: 5432 }] },
     ]) {
       const stack = stackWith(options);
-      const needed = valuesOf(stack, 'aws_instance.machines')['depends_on'];
+      const needed = valuesOf(stack, 'aws_instance.quorate_machines')['depends_on'];
       const all = stack.blocks.map(({ address }) => address).filter((address) => ways.test(address));
       expect(all.length).toBeGreaterThan(10);
       expect(needed).toEqual(expect.arrayContaining(all));
@@ -233,34 +239,43 @@ describe('a cluster on AWS', () => {
 
   it('protects a replica of the seal key like the key itself', () => {
     const stack = stackWith({ sealReplicaRegion: 'eu-central-1' });
-    const [key, replica] = [valuesOf(stack, 'aws_kms_key.seal'), valuesOf(stack, 'aws_kms_replica_key.seal')];
+    const [key, replica] = [
+      valuesOf(stack, 'aws_kms_key.quorate_seal'),
+      valuesOf(stack, 'aws_kms_replica_key.quorate_seal'),
+    ];
     expect(key['multi_region']).toBe(true);
     expect(replica).toMatchObject({
-      primary_key_arn: '${aws_kms_key.seal.arn}',
-      policy: '${aws_kms_key.seal.policy}',
+      primary_key_arn: '${aws_kms_key.quorate_seal.arn}',
+      policy: '${aws_kms_key.quorate_seal.policy}',
       deletion_window_in_days: 30,
       lifecycle: { prevent_destroy: true },
       provider: 'aws.seal_replica',
     });
     // KMS requires this permission on the key that is replicated.
     expect(key['policy']).toContain('kms:ReplicateKey');
-    expect(valuesOf(stackWith({}), 'aws_kms_key.seal')['policy']).not.toContain('kms:ReplicateKey');
+    expect(valuesOf(stackWith({}), 'aws_kms_key.quorate_seal')['policy']).not.toContain('kms:ReplicateKey');
     expect(() => stackWith({ sealReplicaRegion: 'eu-west-1' })).toThrow('another region');
   });
 
   it('updates the policies of existing keys only in a deploy that says so', () => {
     const stack = stackWith({ renewKeyPolicies: true, sealReplicaRegion: 'eu-central-1' });
-    for (const address of ['aws_kms_key.seal', 'aws_kms_key.stores', 'aws_kms_replica_key.seal']) {
+    for (const address of [
+      'aws_kms_key.quorate_seal',
+      'aws_kms_key.quorate_stores',
+      'aws_kms_replica_key.quorate_seal',
+    ]) {
       expect(valuesOf(stack, address)['lifecycle']).toEqual({ prevent_destroy: true });
     }
   });
 
   it('locks copies of snapshots without a change of their bucket, which would replace it', () => {
     const [locked, plain] = [stackWith({ snapshotLockDays: 30 }), stackWith({})];
-    expect(valuesOf(locked, 'aws_s3_bucket.snapshots')).toEqual(valuesOf(plain, 'aws_s3_bucket.snapshots'));
-    expect(valuesOf(locked, 'aws_s3_bucket_object_lock_configuration.snapshots')).toMatchObject({
+    expect(valuesOf(locked, 'aws_s3_bucket.quorate_snapshots')).toEqual(
+      valuesOf(plain, 'aws_s3_bucket.quorate_snapshots'),
+    );
+    expect(valuesOf(locked, 'aws_s3_bucket_object_lock_configuration.quorate_snapshots')).toMatchObject({
       rule: { default_retention: { mode: 'COMPLIANCE', days: 30 } },
-      depends_on: ['aws_s3_bucket_versioning.snapshots'],
+      depends_on: ['aws_s3_bucket_versioning.quorate_snapshots'],
     });
   });
 
@@ -271,27 +286,27 @@ describe('a cluster on AWS', () => {
       keyArn: 'arn:aws:kms:eu-west-1:210987654321:key/1',
     };
     const stack = stackWith({ snapshotCopies: to });
-    const [rule] = valuesOf(stack, 'aws_s3_bucket_replication_configuration.snapshots')['rule'] as [object];
+    const [rule] = valuesOf(stack, 'aws_s3_bucket_replication_configuration.quorate_snapshots')['rule'] as [object];
     expect(rule).toMatchObject({
       delete_marker_replication: { status: 'Disabled' },
       destination: { account: to.account, access_control_translation: { owner: 'Destination' } },
     });
-    const may = String(valuesOf(stack, 'aws_iam_role_policy.copies')['policy']);
+    const may = String(valuesOf(stack, 'aws_iam_role_policy.quorate_copies')['policy']);
     expect(may).not.toMatch(/Delete|"\*"|:\*"/);
   });
 
   it('has a public load balancer beside the internal one, for the named networks only', () => {
     const stack = stackWith({ vpc: NETWORK, publicBalancer: { subnetIds: ['subnet-9'], allow: ['203.0.113.0/24'] } });
-    expect(valuesOf(stack, 'aws_lb.balancer')['internal']).toBe(true);
-    expect(valuesOf(stack, 'aws_lb.public_balancer')).toMatchObject({ internal: false, subnets: ['subnet-9'] });
+    expect(valuesOf(stack, 'aws_lb.quorate_balancer')['internal']).toBe(true);
+    expect(valuesOf(stack, 'aws_lb.quorate_public_balancer')).toMatchObject({ internal: false, subnets: ['subnet-9'] });
     const open = stack.blocks
       .filter(({ values }) => values['cidr_ipv4'] === '203.0.113.0/24')
       .map(({ values }) => values);
     expect(open).toEqual([
-      expect.objectContaining({ security_group_id: '${aws_security_group.public_balancer.id}', to_port: 8200 }),
+      expect.objectContaining({ security_group_id: '${aws_security_group.quorate_public_balancer.id}', to_port: 8200 }),
     ]);
     expect(valuesOf(stack, 'quorate_cluster.cluster')['depends_on']).toContain(
-      'aws_lb_target_group_attachment.public_attachments',
+      'aws_lb_target_group_attachment.quorate_public_attachments',
     );
     const allow = (cidr: string) =>
       stackWith({ vpc: NETWORK, publicBalancer: { subnetIds: ['subnet-9'], allow: [cidr] } });

@@ -19,6 +19,8 @@ import type { CloudNetwork } from './network.js';
 const TABLE = 'inet security_groups';
 /** Security groups do not apply to requests to the metadata service. */
 const METADATA = '169.254.169.254';
+/** Describes the network interface of an application, which a test plugs in itself. */
+export const TASK_INTERFACE = 'A task of the user';
 const ENDED = ['terminated', 'stopped'];
 
 /** An address of the account's network, and the ids of its security groups. */
@@ -159,7 +161,7 @@ export class SecurityGroups {
   async #services(): Promise<readonly Interface[]> {
     const { LoadBalancers = [] } = await this.balancers.send(new DescribeLoadBalancersCommand({}));
     const { VpcEndpoints = [] } = await this.ec2.send(new DescribeVpcEndpointsCommand({}));
-    const Filters = [{ Name: 'description', Values: [CONNECT_INTERFACE] }];
+    const Filters = [{ Name: 'description', Values: [CONNECT_INTERFACE, TASK_INTERFACE] }];
     const { NetworkInterfaces = [] } = await this.ec2.send(new DescribeNetworkInterfacesCommand({ Filters }));
     const balancer = LoadBalancers.flatMap(({ SecurityGroups = [] }) => SecurityGroups);
     const endpoints = VpcEndpoints.flatMap(({ Groups = [] }) => Groups.flatMap(({ GroupId }) => GroupId ?? []));

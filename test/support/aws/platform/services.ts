@@ -52,7 +52,8 @@ const behindTls = await endpoints.listen();
 createServer({ cert, key }, (asked, response) => {
   const { method = 'GET', headers, url: path = '/' } = asked;
   note(headers);
-  const passed = request(new URL(path, behindTls), { method, headers }, (answer) => {
+  // The auth method aws asks STS for the path `//`.
+  const passed = request(new URL(path === '//' ? '/' : path, behindTls), { method, headers }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     answer.pipe(response);
   });

@@ -12,7 +12,7 @@ const REFUSAL: AccountFinding = {
   fix: 'Ask for more.',
 };
 const OTHER = { ...REQUEST, image: `sha256:${'3'.repeat(64)}` };
-const MADE = { ...REQUEST, id: 'prod', refused: [], disk_size: null };
+const MADE = { ...REQUEST, id: 'prod', refused: [], disk_size: null, taken_addresses: null };
 
 /** The resource for an account in which every check has these findings. */
 const over = (...findings: readonly AccountFinding[]) =>
@@ -85,4 +85,11 @@ test('a default disk size is for new environments, and deployed ones keep theirs
   expect(await sizeAfter({ disk_size: 40 }, byDefault)).toBe(40);
   expect(await sizeAfter(MADE, byDefault)).toBe(128);
   expect(await sizeAfter({ disk_size: 128 }, { ...REQUEST, disk: { size: 64, former_default: null } })).toBe(64);
+});
+
+test("a state from before the prefix is refused while the stack's own resource has a former address", async () => {
+  const taken = { ...REQUEST, taken_addresses: ['aws_iam_role.node'] };
+  const errorsOf = async (prior: typeof MADE | object | null) => (await over().plan(prior as never, taken)).diagnostics;
+  expect(await errorsOf(MADE)).toMatchObject([{ summary: expect.stringContaining('QRT-ADDRESS-TAKEN') }]);
+  expect([await errorsOf(null), await errorsOf({ ...MADE, taken_addresses: [] })]).toEqual([[], []]);
 });
