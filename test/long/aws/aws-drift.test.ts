@@ -117,7 +117,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
 
   test('no plan puts a new key in the place of one whose deletion is scheduled', async () => {
     const hand = await ByHand.in(account);
-    const keys = ['seal', 'stores'].map((name) => ({ KeyId: hand.idOf(`aws_kms_key.${name}`) }));
+    const keys = ['seal', 'stores'].map((name) => ({ KeyId: hand.idOf(`aws_kms_key.quorate_${name}`) }));
     for (const key of keys) await hand.aws.kms.scheduleKeyDeletion(key);
     const { exitCode, text } = await terraformIn(account, 'plan');
     for (const key of keys) {

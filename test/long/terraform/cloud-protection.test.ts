@@ -109,7 +109,7 @@ const STORAGE = {
     },
   },
   google: {
-    parts: ['write', 'read', 'expire'].map((id) => `google_storage_bucket_iam_member.${id}`),
+    parts: ['write', 'read', 'expire'].map((id) => `google_storage_bucket_iam_member.quorate_${id}`),
     location: { service: 'google', endpoint: 'https://storage.googleapis.com', bucket: `${NAME}-snapshots` },
     before({ resource }: Json) {
       const { retention_policy: _, ...bucket } = resource.google_storage_bucket.quorate_snapshots;

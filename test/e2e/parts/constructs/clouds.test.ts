@@ -163,7 +163,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
 
   test.runIf(name === 'google')('takes the size of its disks from the preflight, unless the stack sets one', () => {
     const sizes = ({ resource }: Json) => [
-      resource[machine].a.boot_disk.initialize_params.size,
+      resource[machine].quorate_a.boot_disk.initialize_params.size,
       // As the doctor reads it.
       configSchema(quoratePreflight.attributes).parse(resource.quorate_preflight.preflight).disk,
     ];
