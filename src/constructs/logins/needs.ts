@@ -25,11 +25,24 @@ export function offerToLogins(cluster: Construct, host: LoginHost): void {
 
 /** The cluster that this stack configures; undefined unless the app has declared it by now. @internal */
 export function hostOf(scope: Construct): LoginHost | undefined {
-  const variable = TerraformStack.of(scope).node.tryFindChild('quorate_environment') as TerraformVariable | undefined;
-  const environment = /"(.+)"/.exec(String(variable?.validation?.[0]?.condition))?.[1];
-  const stacks = scope.node.root.node.findAll().filter(TerraformStack.isStack);
-  const stack = stacks.find(({ node }) => node.id === environment);
+  const environment = environmentOf(TerraformStack.of(scope));
+  const stack = stacksOf(scope).find(({ node }) => node.id === environment);
   return stack && HOSTS.get(stack);
+}
+
+/** The stacks of the app that configure the same cluster as this one, which is among them. @internal */
+export function siblingsOf(stack: TerraformStack): TerraformStack[] {
+  return stacksOf(stack).filter((other) => environmentOf(other) === environmentOf(stack));
+}
+
+function stacksOf(scope: Construct): TerraformStack[] {
+  return scope.node.root.node.findAll().filter(TerraformStack.isStack);
+}
+
+/** A configuration stack names it only in the validation of this variable. */
+function environmentOf(stack: TerraformStack): string | undefined {
+  const variable = stack.node.tryFindChild('quorate_environment') as TerraformVariable | undefined;
+  return /"(.+)"/.exec(String(variable?.validation?.[0]?.condition))?.[1];
 }
 
 /** A token for the ID of the cluster, which `quorate exec` passes to the stack. @internal */

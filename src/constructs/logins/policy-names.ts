@@ -2,7 +2,7 @@
 import { TerraformResource, TerraformStack, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { nearest } from '../options/unknown.js';
-import { hostOf } from './needs.js';
+import { hostOf, siblingsOf } from './needs.js';
 
 /** Has synthesis fail unless the app declares these policies. @param owner for the message. @internal */
 export function requirePolicies(scope: Construct, owner: string, names: readonly string[]): void {
@@ -25,8 +25,8 @@ function declaredIn(scope: Construct): readonly string[] {
   const names = DECLARED.get(stack) ?? [
     'default',
     ...(hostOf(stack)?.policies ?? []),
-    ...stack.node
-      .findAll()
+    ...siblingsOf(stack)
+      .flatMap(({ node }) => node.findAll())
       .filter(TerraformResource.isTerraformResource)
       .filter(({ terraformResourceType }) => terraformResourceType === 'vault_policy')
       .map((policy) => String(policy.toTerraform().resource.vault_policy[policy.friendlyUniqueId].name).toLowerCase()),

@@ -152,12 +152,14 @@ async function operateNodes(shell: HostShell): Promise<void> {
   await settle(
     ...[node.prepare(IDENTITY), node.provideNft(), node.install([{ path: '/etc/unit', content: PATH }])],
     ...[node.admit([IP]), node.holdClients(true), node.holdClients(false), node.takeRedirects(ADDRESS, ADDRESS)],
-    node.admitNetworks(ADMITTED, filterNetworks(ADMITTED)),
     ...[node.disable(), node.readdress(IP, '192.0.2.2'), hasIp(shell, IP)],
     ...[container.prepare(IDENTITY, IP), container.receive('package.json', SUM)],
     ...[node, container].flatMap((one) => [one.start(), one.mark('id'), one.stop({ power: true }), one.wipe()]),
     ...[node.state(), node.journal(10), node.engineLog(10), node.auditFile('audit.log'), node.reclaimFiles()],
   );
+  const position = { environment: 'prod', role: 'member', slot: 'a', zone: 'one', image: `sha256:${SUM}` };
+  connection.answer = () => JSON.stringify({ ...position, machine_id: NAME.id, address: ADDRESS });
+  await settle(node.admitNetworks(ADMITTED, filterNetworks(ADMITTED)));
 }
 
 async function sendImage(shell: HostShell): Promise<void> {

@@ -63,7 +63,7 @@ new LabStack(app, '${environment}');
 const { reviewed, ...props } = JSON.parse(process.env.LOGINS ?? '{}');
 const stack = new ConfigurationStack(app, 'inside', { environment: '${environment}', samples: true, ...props });
 if (reviewed) new KubernetesLogin(stack, 'reviewed', reviewed);
-new ConfigurationStack(app, 'other', { environment: 'other', ...props });
+new ConfigurationStack(app, 'other', { environment: 'other', samples: true, ...props });
 app.synth();
 `;
 

@@ -115,6 +115,10 @@ function otherSections(review: Review, paint: Paint, isBrief: boolean): string[]
   const drift = review.drift.flatMap((change) =>
     isBrief && change.kind === 'update' ? foldChanges([change]).shown : [change],
   );
+  // Quorate's own variables only make sure that the stack runs under `quorate exec`.
+  const checks = review.checks.filter(
+    ({ address, status }) => status !== 'pass' || !address.startsWith('var.quorate_'),
+  );
   const pending = review.outputs.filter(
     ({ attributes }) => isBrief && attributes.length > 0 && attributes.every(({ unknown }) => unknown),
   );
@@ -137,7 +141,7 @@ function otherSections(review: Review, paint: Paint, isBrief: boolean): string[]
     ]),
     section(
       paint('bold', 'Checks'),
-      review.checks.map(
+      checks.map(
         ({ address, status, problems }) =>
           `  ${status} ${address}${problems.map((problem) => `: ${problem}`).join('')}`,
       ),

@@ -105,7 +105,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
 
   test('has a machine a slot that is never changed in place, a key of its own, and storage that the agent thins out', () => {
     const { resource } = synth();
-    expect(resource[machine].c).toMatchObject({
+    expect(resource[machine].quorate_c).toMatchObject({
       name: '${quorate_generation.c.name}',
       lifecycle: {
         create_before_destroy: true,
@@ -181,7 +181,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   test.runIf(name === 'azure')('lets peered networks resolve the key vault and the storage', () => {
     const links = Object.entries<Json>(synth().resource.azurerm_private_dns_zone_virtual_network_link);
     const toHub = links.filter(([, link]) => link.virtual_network_id === HUB);
-    expect(toHub.map(([key]) => key.split('_')[0]).toSorted()).toEqual(['blob', 'vault']);
+    expect(toHub.map(([key]) => key.split('_')[1]).toSorted()).toEqual(['blob', 'vault']);
   });
 
   test('has nothing public, and creates nothing before the preflight has passed', () => {
@@ -198,7 +198,7 @@ describe.each(CLOUDS)('Platform.$name', ({ name, location, seal }) => {
   test('has NAT only for outboundHttps in its own network, which replaces no machine', () => {
     const stacks = [{}, { outboundHttps: true }, { ...every, outboundHttps: true }].map((props) => synth(props));
     const have = (name: string) =>
-      stacks.map(({ resource }) => Object.values<Json>(resource).some((all) => name in all));
+      stacks.map(({ resource }) => Object.values<Json>(resource).some((all) => `quorate_${name}` in all));
     expect([have('outbound_https'), have('nat')]).toEqual([
       [false, true, true],
       [false, true, false],
