@@ -17,7 +17,7 @@ export * from './membership-plan.js';
 export { upgradeDocument } from './migrations/documents.js';
 export { type Format, upgrade } from './migrations/format.js';
 export { stateFormat } from './migrations/resources.js';
-export { partitionOf } from './partition.js';
+export { partitionOf, serviceUrl } from './partition.js';
 export * from './plugin.js';
 export * from './release-data.js';
 export { terraformToolOf } from './resources/provider.js';

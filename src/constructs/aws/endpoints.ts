@@ -6,9 +6,16 @@ import { VpcSecurityGroupEgressRule } from '@cdktf/provider-aws/lib/vpc-security
 import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-security-group-ingress-rule/index.js';
 import type { TerraformResource } from 'cdktf';
 import type { Construct } from 'constructs';
+import { partitionOf } from '../../schema/index.js';
 import { pinned } from '../pinned.js';
 import type { AwsNetwork } from './handles.js';
 import type { FurtherEndpoint, PresentEndpoint } from './network.js';
+
+/** In China, these two have a prefix of their own (source: the AWS CDK's `vpc-endpoint.ts`). */
+function endpointService(service: string, region: string): string {
+  const isPrefixed = partitionOf(region) === 'aws-cn' && ['monitoring', 'sts'].includes(service);
+  return `${isPrefixed ? 'cn.' : ''}com.amazonaws.${region}.${service}`;
+}
 
 interface EndpointsProps {
   readonly region: string;
@@ -28,7 +35,7 @@ export function endpoints(scope: Construct, { region, network, present, security
   const byAddress = (service: string): VpcEndpoint => {
     const endpoint = new VpcEndpoint(scope, `endpoint-${service}`, {
       vpcId: network.vpcId,
-      serviceName: `com.amazonaws.${region}.${service}`,
+      serviceName: endpointService(service, region),
       vpcEndpointType: 'Interface',
       privateDnsEnabled: true,
       subnetIds: [...network.subnetIds],

@@ -61,6 +61,10 @@ export class AwsPlatform implements Platform {
         `baseImageId is written like ami-0123456789abcdef0, because it is part of the image's digest, received '${this.baseImageId}'`,
       );
     }
+    if (props.builder && this.baseImageId === undefined && partitionOf(region) !== 'aws')
+      throw new Error(
+        `Debian's pinned AMIs are not in ${partitionOf(region)}: expected builder: { baseImageId: 'ami-…' }`,
+      );
     this.imageRecipe = props.builder && amiRecipe(this.baseImageId, this.architecture);
     this.zones = props.zones ?? ['a', 'b', 'c'].map((letter) => `${region}${letter}`);
     if (this.zones.length === 0) throw new Error('A platform has 1 or more zones, received none');

@@ -1,7 +1,7 @@
 import { Fn, type TerraformResource, Token } from 'cdktf';
 import { Construct } from 'constructs';
 import * as z from 'zod';
-import { partitionOf } from '../../schema/index.js';
+import { serviceUrl } from '../../schema/index.js';
 import { clusterIdIn, hostOf } from './needs.js';
 import type { AwsLoginProps, AwsRoleProps } from './props.js';
 import { loginResource, roleValues } from './resources.js';
@@ -46,7 +46,7 @@ export class AwsLogin extends Construct {
     loginResource(this, 'vault_aws_auth_backend_client', {
       backend: this.#backend.getStringAttribute('path'),
       iam_server_id_header_value: clusterIdIn(this),
-      sts_endpoint: `https://sts.${region}.amazonaws.com${partitionOf(region) === 'aws-cn' ? '.cn' : ''}`,
+      sts_endpoint: serviceUrl('sts', region),
       sts_region: region,
     });
   }

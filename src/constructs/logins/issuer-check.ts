@@ -1,5 +1,6 @@
 import { TerraformResource, TerraformStack } from 'cdktf';
 import { Resource } from '../cloud/blocks.js';
+import { pinned } from '../pinned.js';
 
 const MOUNT = 'issuer-check';
 
@@ -19,7 +20,7 @@ export function checkIssuerBefore(backend: TerraformResource, issuer: string, ca
   const mount = TerraformResource.isTerraformResource(existing)
     ? existing
     : new Resource(stack, 'vault_auth_backend', MOUNT, { type: 'jwt', path: MOUNT, description });
-  mount.overrideLogicalId(MOUNT);
+  pinned(mount, MOUNT);
   const values = {
     path: `auth/${MOUNT}/config`,
     data_json: JSON.stringify({ oidc_discovery_url: issuer, oidc_discovery_ca_pem: ca }),
@@ -28,6 +29,6 @@ export function checkIssuerBefore(backend: TerraformResource, issuer: string, ca
     disable_delete: true,
   };
   const check = new Resource(backend, 'vault_generic_endpoint', MOUNT, values, { dependsOn: [mount] });
-  check.overrideLogicalId(`${backend.friendlyUniqueId}_issuer`);
+  pinned(check, `${backend.friendlyUniqueId}_issuer`);
   backend.dependsOn = [...(backend.dependsOn ?? []), `vault_generic_endpoint.${check.friendlyUniqueId}`];
 }

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import type { ObjectStorage } from '../../schema/index.js';
+import { type ObjectStorage, serviceUrl } from '../../schema/index.js';
 import { encryptionOf, openS3 } from './client.js';
 
 /** The client repeats no request whose body is a stream, so a failed upload is begun again here. */
@@ -54,7 +54,7 @@ export async function downloadUrl(config: Location, key: string): Promise<string
   const signer = new S3Client({
     region,
     credentials,
-    endpoint: `https://s3.${region}.amazonaws.com`,
+    endpoint: serviceUrl('s3', region),
     // Otherwise the checksum of an empty body is in the URL.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',

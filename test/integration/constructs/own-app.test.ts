@@ -173,6 +173,15 @@ describe('a cluster on AWS', () => {
     expect(stack).not.toHaveProperty(['aws_route53_zone.quorate_cluster']);
   });
 
+  test('names the endpoints of China, and asks for a base image there', () => {
+    const region = 'cn-north-1';
+    const services = appWith(() => PLATFORMS.aws({ region })).blocks.flatMap(
+      ({ values }) => values['service_name'] ?? [],
+    );
+    expect(services).toEqual(expect.arrayContaining([`cn.com.amazonaws.${region}.sts`, `com.amazonaws.${region}.kms`]));
+    expect(() => PLATFORMS.aws({ region, builder: {} })).toThrow('baseImageId');
+  });
+
   test('uses the partition of its region, and a role with a path', () => {
     const breakGlassRole = 'aws-reserved/sso.amazonaws.com/AWSReservedSSO_Keys_*';
     const { text } = appWith(() => PLATFORMS.aws({ region: 'us-gov-west-1', breakGlassRole }));

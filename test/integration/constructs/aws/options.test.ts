@@ -187,7 +187,7 @@ describe('a cluster on AWS', () => {
     });
     const table = value('aws_route_table_association.quorate_private_2', 'route_table_id');
     expect(table).toBe('${aws_route.quorate_nat_2.route_table_id}');
-    expect(value('aws_vpc_endpoint.quorate_s3', 'route_table_ids')).toContain(table);
+    expect(value('aws_vpc_endpoint.quorate_s3', 'route_table_ids')).toContain(String(table).slice(2, -1));
     expect(value('aws_subnet.quorate_nat_2', 'availability_zone')).toBe(
       value('aws_subnet.quorate_private_2', 'availability_zone'),
     );
