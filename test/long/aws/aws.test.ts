@@ -159,7 +159,9 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
     expect(await asks(agent, metadata, 'PUT')).toBe('200');
     expect(await asks(engine, metadata, 'PUT')).toBe('refused');
     expect(await asks(engine, permissions)).toBe('200');
-    expect(await asks(agent, permissions)).toBe('refused');
+    // The agent runs an engine of its own for recovery records.
+    expect(await asks(agent, permissions)).toBe('200');
+    expect(await asks('65534', permissions)).toBe('refused');
   });
 
   test('publishes all metrics that its alarms need', async () => {

@@ -276,9 +276,10 @@ describe.runIf(HAS_MACHINES)('a lab on real machines', () => {
       BACK_MS,
     );
     await inside(first(), `rm -r ${DROP_IN} && ${RESTART_AGENT}`);
-    expect(wrong.message).toMatch(new RegExp(`the clock of ${first()} is (8\\d|90)\\.\\d s ahead`));
+    // The node may have noticed it before the status does, and then gives up the leadership.
+    expect(wrong.message).toMatch(new RegExp(`the clock of ${first()} is .*(8\\d|90)(\\.\\d)? s ahead`));
     expect(wrong.fix).toContain('NTP');
-    await healthy();
+    report = await healthy();
   });
 
   it('reports a stopped seal server and the node that stays sealed; the others go on serving', async () => {
