@@ -31,7 +31,8 @@ const WITHOUT_MACHINES = `
   this.addOverride('resource.aws_instance.quorate_machines.for_each', '\${tomap({})}');
 `;
 const BACKEND = 'new S3Backend(this, state);';
-const PROTECTED = ['aws_kms_key.quorate_seal', 'aws_kms_key.quorate_stores', 'aws_s3_bucket.quorate_snapshots'];
+const KEYS = ['aws_kms_key.quorate_seal', 'aws_kms_key.quorate_stores'];
+const BUCKET = 'aws_s3_bucket.quorate_snapshots';
 
 describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform's state says", DEPLOYS, () => {
   let account: ProdAccount;
@@ -59,18 +60,20 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
     const { lab, stack, world, permissions } = account;
     const Bucket = `quorate-${lab.environment}-audit-${ACCOUNT}`;
     await new S3({ ...world.administrator, forcePathStyle: true }).createBucket({ Bucket });
-    // The provider makes these calls when the object exists already.
-    const denial = {
-      Sid: 'Half',
-      Effect: 'Deny',
-      Action: ['kms:EnableKeyRotation', 's3:GetBucketAcl'],
-      Resource: '*',
+    const deployWithout = async (Action: string) => {
+      const denial = { Sid: 'Half', Effect: 'Deny', Action, Resource: '*' };
+      await world.actAs('hindered', [...permissions.deployer, { Version: '2012-10-17', Statement: [denial] }]);
+      const failed = await quorate('deploy', '--auto-approve');
+      await world.actAs('deployer', permissions.deployer);
+      expect(failed.exitCode, failed.text).toBe(1);
+      return failed.text;
     };
-    await world.actAs('hindered', [...permissions.deployer, { Version: '2012-10-17', Statement: [denial] }]);
-    const failed = await quorate('deploy', '--auto-approve');
-    await world.actAs('deployer', permissions.deployer);
-    expect(failed.exitCode, failed.text).toBe(1);
-    expect(failed.text, failed.text).toContain('BucketAlreadyOwnedByYou');
+    // The provider makes these calls when the object exists already. The buckets wait for the keys.
+    await deployWithout('kms:EnableKeyRotation');
+    const halfKeys = await ByHand.in(account);
+    const second = await deployWithout('s3:GetBucketAcl');
+    expect(second).toContain(KEYS.join(', '));
+    expect(second).toContain('BucketAlreadyOwnedByYou');
     const half = await ByHand.in(account);
     const imported = await world.run(lab, 'terraform', ['import', 'aws_s3_bucket.quorate_audit', Bucket], {
       cwd: stack,
@@ -79,9 +82,10 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)("objects that are not as Terraform'
 
     const { exitCode, text } = await quorate('deploy', '--auto-approve');
     expect(exitCode, text).toBe(0);
-    expect(text, text).toContain(PROTECTED.join(', '));
+    expect(text, text).toContain(BUCKET);
     const whole = await ByHand.in(account);
-    for (const address of PROTECTED) expect(whole.idOf(address)).toBe(half.idOf(address));
+    for (const address of KEYS) expect(whole.idOf(address)).toBe(halfKeys.idOf(address));
+    expect(whole.idOf(BUCKET)).toBe(half.idOf(BUCKET));
     await assertEmptyPlan(account);
   });
 

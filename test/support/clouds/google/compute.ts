@@ -75,6 +75,7 @@ export async function compute(world: World, call: Call): Promise<Json> {
   if (verb) return (await act(world, call, world.found(name), verb)) ?? done;
   if (call.method === 'GET') return await shown(world, world.found(name));
   if (call.method === 'DELETE') await remove(world, name);
+  else if (call.method === 'PATCH' && collection === 'firewalls') Object.assign(world.found(name), call.json);
   else if (own) throw new Error(`no deploy should change ${name}`);
   else await create(world, call, scope, name);
   return done;
