@@ -97,7 +97,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER).each(RELEASES)(
       expect(taken.text + restored.text).not.toContain('Instance Connect');
       const used = (await world.judgedOf('deployer')).filter(({ by }) => by.includes('Snapshots'));
       // The snapshot that was adopted came from this computer.
-      expect(new Set(used.map(({ action }) => action))).toEqual(new Set(['s3:PutObject', 's3:GetObject']));
+      expect(new Set(used.map(({ action }) => action))).toEqual(new Set(['s3:PutObject', 's3:GetObjectVersion']));
       expect(await world.refusedTo('deployer')).toEqual([]);
       expect(await status()).toMatchObject({ voters: 3, cluster_id: clusterId });
     });
