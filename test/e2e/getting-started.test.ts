@@ -43,12 +43,14 @@ test('every page with shell lines is typed by a test, and names no program that 
   const files = readdirSync(path.join(CHECKOUT, 'docs'), { recursive: true, encoding: 'utf8' });
   const pages = files.filter((name) => name.endsWith('.md')).map((name) => name.slice(0, -'.md'.length));
   const untyped = pages.filter((page) => linesOf(page).length > 0 && !text.includes(`page('${page}'`));
-  // Followed by `long/administrators`; `long/in-place`; `long/aws-guides`; `long/clouds` and `object-storage/clouds`.
+  // Followed by `long/administrators`; `long/in-place`; `long/aws-guides`; `long/clouds` and `object-storage/clouds`;
+  // `long/workloads`.
   expect(untyped.toSorted()).toEqual([
     'guides/administrators',
     'guides/adopt-in-place',
     'guides/aws',
     'guides/azure-and-google',
+    'guides/workloads',
   ]);
   expect(pages.flatMap(linesOf).filter((line) => /^quorate |\bcdktf /.test(line))).toEqual([]);
 });

@@ -12,6 +12,7 @@ import { HAS_VAULT_PROVIDER, offerVaultProvider } from '../../support/configurat
 import { startTokenIssuer, type TokenIssuer } from '../../support/configuration/token-issuer.js';
 import { testEngine } from '../../support/engine/test-engine.js';
 import { Lab } from '../../support/labs/lab.js';
+import { linesOf } from '../../support/manual/pages.js';
 
 const ROLES = 'arn:aws:iam::123456789012:role/services';
 
@@ -88,7 +89,7 @@ describe.runIf(HAS_VAULT_PROVIDER).each(['vault@1.21.4', 'openbao@2.7.2'])('an a
   }
 
   /** Logs in as the guide does, in a session of a new IAM role. */
-  async function logInAs(RoleName: string, role: string, header: string) {
+  async function logInAs(RoleName: string, header: string) {
     const client = {
       endpoint: aws.url,
       region: 'us-east-1',
@@ -111,16 +112,20 @@ describe.runIf(HAS_VAULT_PROVIDER).each(['vault@1.21.4', 'openbao@2.7.2'])('an a
       AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey ?? '',
       AWS_SESSION_TOKEN: Credentials?.SessionToken ?? '',
     };
-    const args = ['login', '-method=aws', '-no-store', '-format=json', `role=${role}`, `header_value=${header}`];
-    return await lab.run(await testEngine(), args, { variables });
+    const [typed = ''] = linesOf('guides/workloads');
+    const [, command = '', ...args] = typed
+      .replace('eu-west-1', client.region)
+      .replace('CLUSTER-ID', header)
+      .split(' ');
+    return await lab.run(await testEngine(), [command, '-no-store', '-format=json', ...args], { variables });
   }
 
   test('logs in with its IAM role, and neither another role nor a request for another cluster does', async () => {
-    const { stdout, exitCode, text } = await logInAs('shop', 'shop', clusterId);
+    const { stdout, exitCode, text } = await logInAs('shop', clusterId);
     expect(exitCode, text).toBe(0);
     await expectOnlyItsSecrets(JSON.parse(stdout));
-    expect((await logInAs('shop-admin', 'shop', clusterId)).text).toContain('does not belong to the role');
-    expect((await logInAs('shop', 'shop', 'another-cluster')).text).toContain('X-Vault-AWS-IAM-Server-ID');
+    expect((await logInAs('shop-admin', clusterId)).text).toContain('does not belong to the role');
+    expect((await logInAs('shop', 'another-cluster')).text).toContain('X-Vault-AWS-IAM-Server-ID');
     expect((await admin.call('auth/aws/config/client')).data).toMatchObject({ access_key: '' });
   });
 
