@@ -69,7 +69,7 @@ export class HaCluster extends Construct {
     const declared = withOptionWarnings(this, 'HaCluster', props, CLUSTER_OPTIONS, () => this.#declare(id, props));
     [this.address, this.url, this.cluster] = [declared.address, declared.url, declared.cluster];
     this.#handles = declared.handles;
-    offerToLogins(this, loginHostOf(props, declared));
+    offerToLogins(this, loginHostOf(props, declared.egress));
   }
 
   /** Who may connect to a cluster on AWS. @throws Error on other platforms, which have the option `clients` */

@@ -83,10 +83,18 @@ export interface Placement {
   readonly hosts?: ClusterProps['hosts'];
   /** Resources that have to exist before the cluster can be set up. */
   readonly dependsOn: TerraformResource[];
-  /** Only in a cloud, whose nodes reach nothing by default: its region on AWS, and whether they reach the internet. */
-  readonly egress?: { readonly awsRegion?: string; readonly isOpen: boolean } | undefined;
+  /** Only in a cloud, whose nodes reach nothing by default. */
+  readonly egress?: Egress | undefined;
   /** What the rest of the stack can use. @default nothing */
   readonly handles?: Partial<Handles>;
+}
+
+/** @internal */
+export interface Egress {
+  /** On AWS, the region whose STS the nodes always reach. */
+  readonly awsRegion?: string;
+  /** Does what the option `outboundHttps` does. Can be repeated. */
+  readonly allowHttps: () => void;
 }
 
 /** @internal */

@@ -192,7 +192,7 @@ export class AwsPlatform implements Platform {
       storage,
       audit,
       dependsOn: attachments,
-      egress: { awsRegion: region, isOpen: this.props.outboundHttps === true },
+      egress: { awsRegion: region, allowHttps: connected.connections.allowOutboundHttps },
       handles: { aws, connections: connected.connections },
     };
   }

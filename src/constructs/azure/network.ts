@@ -16,10 +16,10 @@ export interface Network {
   readonly made: readonly TerraformResource[];
 }
 
-/** The stack's subnet, or a new network that is connected to the peers and has NAT only for `outboundHttps`. */
+/** The stack's subnet, or a new network that is connected to the peers, and not to the internet. */
 export function networkOf(
   { blocks, prefix, within, located }: Group,
-  { subnet, peers = [], outboundHttps }: AzurePlatformProps,
+  { subnet, peers = [] }: AzurePlatformProps,
   cidr: string,
 ): Network {
   if (subnet !== undefined) return { id: subnet.slice(0, subnet.lastIndexOf('/subnets/')), subnet, peers, made: [] };
@@ -45,21 +45,18 @@ export function networkOf(
       blocks.resource('virtual_network_peering', `from_${keyOf(peer)}`, { ...theirs, name: prefix }, after),
     ];
   });
-  if (outboundHttps) {
-    const named = { ...located, name: `${prefix}-nat` };
-    const address = blocks.resource('public_ip', 'nat', { ...named, sku: 'Standard', allocation_method: 'Static' });
-    const nat = { nat_gateway_id: idOf(blocks.resource('nat_gateway', 'nat', named)) };
-    made.push(
-      blocks.resource('nat_gateway_public_ip_association', 'nat', { ...nat, public_ip_address_id: idOf(address) }),
-      blocks.resource(
-        'subnet_nat_gateway_association',
-        'nat',
-        { ...nat, subnet_id: idOf(nodes) },
-        { dependsOn: [...made] },
-      ),
-    );
-  }
   return { id: idOf(network), subnet: idOf(nodes), peers, made };
+}
+
+/** Leads the subnet of a new network to the internet. */
+export function natOf({ blocks, prefix, located }: Group, { subnet, made }: Network): TerraformResource[] {
+  const named = { ...located, name: `${prefix}-nat` };
+  const address = blocks.resource('public_ip', 'nat', { ...named, sku: 'Standard', allocation_method: 'Static' });
+  const nat = { nat_gateway_id: idOf(blocks.resource('nat_gateway', 'nat', named)) };
+  return [
+    blocks.resource('nat_gateway_public_ip_association', 'nat', { ...nat, public_ip_address_id: idOf(address) }),
+    blocks.resource('subnet_nat_gateway_association', 'nat', { ...nat, subnet_id: subnet }, { dependsOn: [...made] }),
+  ];
 }
 
 /** Names a network by its group and name, so that the order of `peers` does not matter. */
@@ -72,7 +69,7 @@ function keyOf(network: string): string {
 export function securityGroupOf(
   { blocks, prefix, within, located }: Group,
   access: Access,
-  { reach = [], outboundHttps }: AzurePlatformProps,
+  { reach = [] }: AzurePlatformProps,
 ) {
   const group = blocks.resource('network_security_group', 'nodes', { ...located, name: `${prefix}-nodes` });
   const rule = (name: string, priority: number, direction: 'Inbound' | 'Outbound', what: object) =>
@@ -121,11 +118,8 @@ export function securityGroupOf(
     ),
     rule('nothing_out', 4096, 'Outbound', nothing),
   ];
-  if (outboundHttps) {
-    const anywhere = { ...out, destination_address_prefix: '*', destination_port_range: '443' };
-    rules.push(rule('outbound_https', 110, 'Outbound', anywhere));
-  }
-  return { id: idOf(group), rules };
+  const anywhere = { ...out, destination_address_prefix: '*', destination_port_range: '443' };
+  return { id: idOf(group), rules, allowHttps: () => rule('outbound_https', 110, 'Outbound', anywhere) };
 }
 
 /** An object that is reached by a private endpoint. */

@@ -3,6 +3,7 @@ import type { Construct } from 'constructs';
 import { SET_UP_USER } from '../../platforms/machines/recipe.js';
 import { AZURE_HOST, PORTS, USUAL_DEBIAN } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
+import { outboundHttpsOf } from '../cloud/outbound.js';
 import { awaitingKey, CloudPlatform, labelsOf, namedSeal } from '../cloud/platform.js';
 import type { MachineAnswer, MachineRequest } from '../machines/props.js';
 import { stockMachines } from '../machines/stock.js';
@@ -10,7 +11,7 @@ import type { Placement, PlacementRequest } from '../placement.js';
 import { storageDays } from '../storage-days.js';
 import { type Group, groupOf } from './group.js';
 import { keyUrlOf, protectFormerKey, protectFormerStorage, sealKeyOf, snapshotStorageOf } from './key-and-storage.js';
-import { balancerOf, networkOf, securityGroupOf } from './network.js';
+import { balancerOf, natOf, networkOf, securityGroupOf } from './network.js';
 import type { AzurePlatformProps } from './props.js';
 
 const SIZES = { amd64: 'Standard_D2s_v5', arm64: 'Standard_D2ps_v5' } as const;
@@ -75,6 +76,10 @@ export class AzurePlatform extends CloudPlatform {
 
     const network = networkOf(group, this.props, this.cidr);
     const security = securityGroupOf(group, this.access, this.props);
+    const outbound = outboundHttpsOf(this.props, () => [
+      ...(this.props.subnet === undefined ? natOf(group, network) : []),
+      security.allowHttps(),
+    ]);
     const balancer = balancerOf(group, network, this.zones, {
       port: request.port,
       nodePort: request.isNamed ? PORTS.named : PORTS.api,
@@ -115,7 +120,14 @@ export class AzurePlatform extends CloudPlatform {
           labels: labelsOf(request, asked),
           debian: request.image.debian ?? USUAL_DEBIAN,
         }),
-      dependsOn: [...network.made, ...security.rules, balancer.rule, ...key.made, ...(copies?.made ?? [])],
+      dependsOn: [
+        ...network.made,
+        ...security.rules,
+        ...outbound.made,
+        balancer.rule,
+        ...key.made,
+        ...(copies?.made ?? []),
+      ],
     });
     const storage = copies?.storage ?? snapshots?.storage ?? null;
     const { blocks, within } = group;
@@ -135,7 +147,7 @@ export class AzurePlatform extends CloudPlatform {
       seal: key.seal,
       storage,
       dependsOn: [],
-      egress: { isOpen: this.props.outboundHttps === true },
+      egress: outbound,
       handles: { azure },
     };
   }

@@ -1,6 +1,7 @@
 // Google Cloud allows all egress by default. These rules close the internet, and leave private ranges to the network's owner.
 import { Fn, type TerraformResource } from 'cdktf';
 import { AddressSet } from '../../schema/index.js';
+import { outboundHttpsOf } from '../cloud/outbound.js';
 import type { Network, Project } from './network.js';
 import type { GooglePlatformProps } from './props.js';
 
@@ -24,9 +25,10 @@ export function egressOf(
   { blocks, prefix }: Project,
   { network, project, made }: Network,
   account: string,
-  { subnet, outboundHttps, reach = [] }: GooglePlatformProps,
+  props: GooglePlatformProps,
   cidr: string,
-): TerraformResource[] {
+): ReturnType<typeof outboundHttpsOf> {
+  const { subnet, outboundHttps, reach = [] } = props;
   const rule = (id: string, values: object, dependsOn: TerraformResource[] = []) => {
     const name = `${prefix}-${id.replace('_', '-')}`;
     const common = { name, network, project, direction: 'EGRESS', target_service_accounts: [account] };
@@ -41,7 +43,9 @@ export function egressOf(
     });
   };
   const allowed = reach.map(({ network: range, port }, index) => allow(`reach_${index}`, [range], port));
-  if (outboundHttps) allowed.push(allow('outbound_https', ['0.0.0.0/0'], 443));
+  const allowHttps = () => allow('outbound_https', ['0.0.0.0/0'], 443);
+  // In the stack's own network, this rule has to exist before the one that denies the rest.
+  if (subnet && outboundHttps) allowed.push(allowHttps());
   else if (subnet) {
     const published = blocks.data('netblock_ip_ranges', 'apis');
     published.addOverride('range_type', 'default-domains-netblocks');
@@ -55,13 +59,23 @@ export function egressOf(
     { priority: 1000, destination_ranges: AddressSet.of([...PRIVATE, cidr]).complement.networks, deny },
     allowed,
   );
-  if (subnet || !outboundHttps) return [...allowed, denied];
-  const router = blocks.resource('compute_router', 'nat', { name: prefix, network }, { dependsOn: [...made, denied] });
-  const nat = blocks.resource('compute_router_nat', 'nat', {
-    name: prefix,
-    router: router.getStringAttribute('name'),
-    nat_ip_allocate_option: 'AUTO_ONLY',
-    source_subnetwork_ip_ranges_to_nat: 'ALL_SUBNETWORKS_ALL_IP_RANGES',
+  const nat = () => {
+    const router = blocks.resource(
+      'compute_router',
+      'nat',
+      { name: prefix, network },
+      { dependsOn: [...made, denied] },
+    );
+    return blocks.resource('compute_router_nat', 'nat', {
+      name: prefix,
+      router: router.getStringAttribute('name'),
+      nat_ip_allocate_option: 'AUTO_ONLY',
+      source_subnetwork_ip_ranges_to_nat: 'ALL_SUBNETWORKS_ALL_IP_RANGES',
+    });
+  };
+  const outbound = outboundHttpsOf(props, () => {
+    if (!subnet) return [allowHttps(), nat()];
+    return outboundHttps ? [] : [allowHttps()];
   });
-  return [...allowed, denied, nat];
+  return { ...outbound, made: [...allowed, denied, ...outbound.made] };
 }

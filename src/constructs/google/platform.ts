@@ -95,10 +95,8 @@ export class GooglePlatform extends CloudPlatform {
       member: `serviceAccount:${email}`,
     });
     const network = networkOf(own, this.props, this.cidr);
-    const firewall = [
-      ...firewallOf(own, network, email, this.access, port),
-      ...egressOf(own, network, email, this.props, this.cidr),
-    ];
+    const egress = egressOf(own, network, email, this.props, this.cidr);
+    const firewall = [...firewallOf(own, network, email, this.access, port), ...egress.made];
     const { address, groups, rule } = balancerOf(own, network, this.zones, port);
     const keeping = { ...own, project, region, isProtected };
     const key = named ? { seal: named, made: [], holder: undefined } : sealKeyOf({ ...keeping, name, user: engine });
@@ -148,7 +146,7 @@ export class GooglePlatform extends CloudPlatform {
       seal: key.seal,
       storage,
       dependsOn: [],
-      egress: { isOpen: this.props.outboundHttps === true },
+      egress,
       handles: { google },
     };
   }

@@ -42,6 +42,7 @@ export class AwsLogin extends Construct {
         .optional(),
     });
     const { region = host?.awsRegion ?? 'us-east-1' } = validated(id, options, props);
+    if (region !== host?.awsRegion) host?.reachInternet();
     this.#backend = loginResource(this, 'vault_auth_backend', { type: 'aws', path: id });
     loginResource(this, 'vault_aws_auth_backend_client', {
       backend: this.#backend.getStringAttribute('path'),

@@ -117,7 +117,7 @@ function methodIn<T extends Construct & { readonly issuer: string | undefined }>
       `auth/${path} trusts ${method.issuer ?? 'an API server'}, and cannot trust ${issuer} too: declare a second ${kind.name}, and give its role the application's policy`,
     );
   }
-  if (!existing && method.issuer !== undefined && ca === undefined) hostOf(stack)?.reachIssuer(method.issuer);
+  if (!existing && method.issuer !== undefined && ca === undefined) hostOf(stack)?.reachInternet();
   return method;
 }
 

@@ -12,8 +12,8 @@ export interface LoginHost {
   readonly awsRegion: string | undefined;
   /** For an auth method that Vault has built in, and OpenBao as a plugin of the image. */
   hasAuthMethod(name: string): boolean;
-  /** Lets the nodes reach a public issuer. @throws Error if the stack has to decide how */
-  reachIssuer(issuer: string): void;
+  /** Lets the nodes reach a public issuer, or STS. */
+  reachInternet(): void;
 }
 
 const HOSTS = new WeakMap<TerraformStack, LoginHost>();

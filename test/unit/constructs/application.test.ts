@@ -2,6 +2,7 @@ import { App, TerraformStack, TerraformVariable, Testing } from 'cdktf';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Provider } from '../../../examples/machines/blocks.js';
 import { Application, Custody, Engine, HaCluster, Login, Platform } from '../../../src/constructs/index.js';
+import { CLOUDS } from '../../support/clouds/stacks.js';
 import { replaceAssets } from '../../support/image/assets.js';
 import { assets, RECIPIENTS, removeAssets } from '../../support/stacks/synth.js';
 
@@ -68,20 +69,45 @@ test('applications share the mount and the auth methods', () => {
   ]);
 });
 
-test('a login with a public issuer lets the nodes on AWS reach it, and an IAM login does not', () => {
-  const egressWith = (login: Login) => {
-    const app = new App({ outdir: dir.assets });
-    const cluster = clusterIn(app, {});
-    resourcesOf({ logins: [login] }, 'shop', configurationIn(app));
-    return Testing.synth(cluster);
-  };
-  expect(egressWith(github())).toMatch(/aws_nat_gateway.*quorate_outbound_https/s);
-  expect(egressWith(Login.awsRole(ARN))).not.toMatch(/aws_nat_gateway|outbound_https/);
-});
+const operators = ['10.1.0.0/24'];
+const [azure, google] = CLOUDS;
+const PLATFORMS = {
+  aws: (more = {}) => Platform.aws({ region: 'eu-west-1', ...more }),
+  azure: (more = {}) => Platform.azure({ ...azure.location, operators, ...more }),
+  google: (more = {}) => Platform.google({ ...google.location, operators, ...more }),
+};
+
+/** The addresses in the cluster's stack, in an app with these logins. */
+function clusterWith(props: object, ...logins: Login[]): string[] {
+  const app = new App({ outdir: dir.assets });
+  const cluster = clusterIn(app, props);
+  resourcesOf({ logins }, 'shop', configurationIn(app));
+  const types: Record<string, object> = JSON.parse(Testing.synth(cluster)).resource;
+  return Object.entries(types).flatMap(([type, blocks]) => Object.keys(blocks).map((id) => `${type}.${id}`));
+}
+
+test.each(Object.entries(PLATFORMS))(
+  'on %s, a login does what outboundHttps does if it needs that',
+  (name, platform) => {
+    const closed = clusterWith({ platform: platform() }, Login.appRole());
+    const open = clusterWith({ platform: platform({ outboundHttps: true }) }, Login.appRole());
+    expect(open.filter((address) => !closed.includes(address)).join()).toMatch(/(?=.*_nat)(?=.*outbound_https)/);
+    expect(
+      clusterWith({ platform: platform() }, github(), Login.gitlab({ projectId: 1, protectedOnly: true })),
+    ).toEqual(open);
+    expect(clusterWith({ platform: platform({ outboundHttps: true }) }, github())).toEqual(open);
+    expect(clusterWith({ platform: platform() }, Login.awsRole(ARN))).toEqual(name === 'aws' ? closed : open);
+    expect(clusterWith({ platform: platform(), proxy: { url: 'http://10.1.0.9:3128' } }, github())).toEqual(closed);
+  },
+);
 
 test('OpenBao needs the plugin for an IAM login', () => {
   const app = new App({ outdir: dir.assets });
-  clusterIn(app, { engine: Engine.file({ name: 'openbao', version: '2.7.2', path: 'bao', sha256: 'a'.repeat(64) }), platform: Platform.local(), custody: Custody.lab() });
+  clusterIn(app, {
+    engine: Engine.file({ name: 'openbao', version: '2.7.2', path: 'bao', sha256: 'a'.repeat(64) }),
+    platform: Platform.local(),
+    custody: Custody.lab(),
+  });
   expect(() => resourcesOf({ logins: [Login.awsRole(ARN)] }, 'shop', configurationIn(app))).toThrow('image.plugins');
 });
 
