@@ -1,7 +1,7 @@
 export * from '../protocol/index.js';
 export * from './address-range.js';
 export * from './address-set.js';
-export { ADDRESS_PREFIX } from './addresses.js';
+export * from './addresses.js';
 export * from './administrators.js';
 export * from './agent-program.js';
 export * from './authority.js';

@@ -1,5 +1,5 @@
 // Decides which changes an overview makes redundant. Whatever is not known to be redundant stays.
-import { ADDRESS_PREFIX } from '../../schema/index.js';
+import { gainsPrefix } from '../../schema/index.js';
 import type { AttributeChange, Change } from '../model.js';
 
 /** Attributes of Quorate's resources that follow from the engine, the image or the machines. */
@@ -37,18 +37,8 @@ function isRedundant(change: Change, { path, action, before, unknown, meaning }:
   return DERIVED.test(path) || (change.kind === 'replace' && isRecomputed);
 }
 
-/** Whether it only gets the prefix that Quorate's addresses have. */
-function gainsPrefix({ kind, address, previous_address }: Change): boolean {
-  return (
-    kind === 'move' &&
-    previous_address !== null &&
-    !previous_address.includes(`.${ADDRESS_PREFIX}`) &&
-    address.includes(`.${ADDRESS_PREFIX}`)
-  );
-}
-
 function isRoutine(change: Change): boolean {
-  if (gainsPrefix(change)) return true;
+  if (change.kind === 'move' && gainsPrefix(change.previous_address, change.address)) return true;
   const { kind, attributes, previous_address, importing, order } = change;
   const isPlain = previous_address === null && importing === null && order !== 'destroy-before-create';
   return (

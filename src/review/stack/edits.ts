@@ -1,4 +1,5 @@
 // The edits of a deployed cluster's stack, as its plan shows them, and their findings.
+import { gainsPrefix, isOwnName } from '../../schema/index.js';
 import { kindOf } from '../changes/resource-change.js';
 import { type Fleet, fleetItem } from '../fleet/index.js';
 import type { Masker } from '../mask/masker.js';
@@ -63,16 +64,20 @@ export function editsOf(plan: PlanDocument, { clusters: [cluster], environment }
   if (cluster === undefined || plan.errored === true) return [];
   const { before, after } = cluster.raw.change;
   if (!isRecord(before) || !isRecord(after)) return [];
+  const changes = plan.resource_changes ?? [];
+  const isMoving = changes.some(({ address, previous_address }) => gainsPrefix(previous_address ?? null, address));
   const belongs = (raw: ResourceChange) => {
     const own = fleetItem(raw).environment;
     if (own !== null) return own === environment;
-    // Quorate tags whatever can have tags.
+    // Quorate tags whatever can have tags. What it removes in the deploy that moves the rest keeps its former name.
+    const hasOwnName = isOwnName(raw.type, raw.name ?? '') || (isMoving && kindOf(raw) === 'delete');
     return (
+      hasOwnName &&
       raw.module_address === cluster.raw.module_address &&
       !['tags', 'labels'].some((name) => field(raw.change.after ?? raw.change.before, name) !== undefined)
     );
   };
-  const others = (plan.resource_changes ?? []).filter(
+  const others = changes.filter(
     (raw) => raw.mode !== 'data' && raw.deposed == null && raw.type !== 'quorate_cluster' && belongs(raw),
   );
   const restored = others.map((raw) => withLastState(raw, plan));

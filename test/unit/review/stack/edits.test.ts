@@ -81,3 +81,13 @@ test.each([
     { title: `seal: shamir → peers: ${who} can then decrypt all data, whatever the threshold of the current shares` },
   ]);
 });
+
+test("the user's resource with a former name of the cluster's is no option of the cluster", () => {
+  const [before, after] = [365, 30].map((days) => ({ rule: [{ expiration: [{ days }] }] }));
+  const optionsWith = (name: string) =>
+    reviewSynthetic([
+      cluster({}, {}),
+      update(`aws_s3_bucket_lifecycle_configuration.${name}`, before, after),
+    ]).quorum[0]?.stack_changes?.map(({ option }) => option);
+  expect([optionsWith('quorate_audit'), optionsWith('audit')]).toEqual([['platform.auditDays'], []]);
+});
