@@ -58,6 +58,7 @@ import { keepCopying } from './snapshots/keep-copying.js';
 import { keepReplicating } from './snapshots/keep-replicating.js';
 import { keepTaking } from './snapshots/keep-taking.js';
 import { Replicas } from './snapshots/replicas.js';
+import { keepCheckingRecords } from './snapshots/unrecorded.js';
 import { AgentMemory, inForce, signatureOf } from './state.js';
 import { systemReader } from './system.js';
 import { NodeFaults } from './watch/faults.js';
@@ -156,6 +157,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
     keepCheckingBackground(node);
     keepTaking(node);
     keepCopying(node);
+    keepCheckingRecords(node);
     if (replicates) keepReplicating(node, ports);
   }
 }

@@ -119,6 +119,8 @@ export const snapshotState = z.object({
   copy_failure: attempt.nullable(),
   /** Why the last snapshot got no {@link recoveryRecord}; left out if it got one, or needs none. */
   record_failure: attempt.optional(),
+  /** Ids of the retained snapshots that no recovery record opens, newest first; left out for none. */
+  unrecorded: z.array(z.string()).optional(),
   /** Key-value engines that the newest one shows to be readable by the leader alone. */
   unsaved: z.number().optional(),
   /** Ids of the snapshots that are dated in the future, which the schedule ignores; left out for none. */

@@ -1,18 +1,17 @@
 // Rewrites a snapshot of an auto-seal as one of the Shamir seal, in a stream. The data stays encrypted (decision 085).
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { pipeline, Readable } from 'node:stream';
 import { pipeline as pipe } from 'node:stream/promises';
-import { constants, createGunzip, createGzip } from 'node:zlib';
-import { extract, type Pack, pack } from 'tar-stream';
+import { constants, createGzip } from 'node:zlib';
+import { type Pack, pack } from 'tar-stream';
 import { hexSha256 } from '../lib/index.js';
 import type { RecoveryRecord } from '../protocol/index.js';
 import { withRecord } from './recovery-record.js';
 import { BATCH_BYTES, encodeEntry, FIRST_SHARES, readArchive, SHARE_ENTRIES } from './verify/archive.js';
 import { encodeVarint } from './verify/protobuf.js';
 import { encrypted, KEY_ENTRIES, shamirEntry } from './verify/sealed-keys.js';
+import { readInBatches, STATE, storageIn } from './verify/storage.js';
 
-const STATE = 'state.bin';
 /** Entries that describe the auto-seal, and the unseal key from before a migration to it. */
 const DROPPED = [KEY_ENTRIES.recoveryKey, SHARE_ENTRIES.recovery, 'core/seal-gen-info', 'core/shamir-kek'];
 const CHANGED = [...DROPPED, KEY_ENTRIES.rootKey, SHARE_ENTRIES.seal];
@@ -33,7 +32,7 @@ interface Splice {
 export async function withShamirSeal(path: string, record: RecoveryRecord, unsealKey?: Uint8Array): Promise<Readable> {
   const ranges: { key: string; from: number; to: number }[] = [];
   let offset = 0;
-  const { meta, bytes, keys } = await readArchive(read(path), (key, size) => {
+  const { meta, bytes, keys } = await readArchive(readInBatches(path), (key, size) => {
     const from = offset;
     offset += encodeVarint(size).length + size;
     if (CHANGED.includes(key)) ranges.push({ key, from, to: offset });
@@ -91,15 +90,6 @@ async function fill(archive: Pack, { metadata, size, storage, seal }: Content): 
   archive.finalize();
 }
 
-async function* storageIn(path: string): AsyncGenerator<Buffer> {
-  const entries = extract();
-  pipeline(read(path), createGunzip({ chunkSize: BATCH_BYTES }), entries, () => undefined);
-  for await (const entry of entries) {
-    if (entry.header.name === STATE) return yield* entry as AsyncIterable<Buffer>;
-    entry.resume();
-  }
-}
-
 /** @param splices in the order of their ranges */
 async function* spliced(source: AsyncIterable<Buffer>, splices: readonly Splice[]): AsyncGenerator<Buffer> {
   let start = 0;
@@ -113,8 +103,4 @@ async function* spliced(source: AsyncIterable<Buffer>, splices: readonly Splice[
     yield chunk.subarray(copied - start);
     start = end;
   }
-}
-
-function read(path: string): Readable {
-  return createReadStream(path, { highWaterMark: BATCH_BYTES });
 }

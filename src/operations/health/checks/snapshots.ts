@@ -1,3 +1,4 @@
+import { counted } from '../../../lib/index.js';
 import { listenerOf, type SnapshotState } from '../../../schema/index.js';
 import { agentFindings } from '../agents.js';
 import type { Check, ClusterObservation } from '../check.js';
@@ -63,15 +64,21 @@ function unsaved({ unsaved: count = 0 }: SnapshotState, environment: string): Pr
   ];
 }
 
-function unrecorded({ record_failure: failure }: SnapshotState, environment: string): Problem[] {
-  if (failure === undefined) return [];
+function unrecorded({ record_failure: failure, unrecorded: ids = [] }: SnapshotState, environment: string): Problem[] {
+  const warning = { code: 'QRT-SNAPSHOT-UNRECORDED', severity: 'warning', subject: BACKUP } as const;
+  const take = `\`quorate snapshot take ${environment}\``;
+  if (failure !== undefined) {
+    const message = `the newest snapshot has no recovery record, and may open only with the seal's key: ${failure.reason}`;
+    return [
+      { ...warning, message, fix: `Finish or cancel a rekey that has begun, or fix the cause. Then run ${take}.` },
+    ];
+  }
+  if (ids.length === 0) return [];
   return [
     {
-      code: 'QRT-SNAPSHOT-UNRECORDED',
-      severity: 'warning',
-      subject: BACKUP,
-      message: `the newest snapshot has no recovery record, and may open only with the seal's key: ${failure.reason}`,
-      fix: `Finish or cancel a rekey that has begun, or fix the cause. Then run \`quorate snapshot take ${environment}\`.`,
+      ...warning,
+      message: `only the seal's key opens ${counted(ids.length, 'retained snapshot')}, because no recovery record has the root key; the newest is ${ids[0]}`,
+      fix: `Run ${take}: its record opens all with the current root key. Keep the seal's key until the others have expired.`,
     },
   ];
 }

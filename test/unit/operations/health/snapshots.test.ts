@@ -55,3 +55,10 @@ test('a snapshot without a recovery record is a warning with the reason', async 
     { code: 'QRT-SNAPSHOT-UNRECORDED', severity: 'warning', message: expect.stringContaining(record_failure.reason) },
   ]);
 });
+
+test('so are older snapshots that no record opens', async () => {
+  const unrecorded = ['20291231T100000Z-7', '20291230T100000Z-5'];
+  expect(await found(hourly, { ...newestAt('2030-01-01T11:59:00Z'), unrecorded })).toMatchObject([
+    { code: 'QRT-SNAPSHOT-UNRECORDED', severity: 'warning', message: expect.stringMatching(/2 retained.*Z-7$/) },
+  ]);
+});
