@@ -1,5 +1,5 @@
 // What must outlast every machine: the seal key, and the copies of snapshots.
-import type { TerraformResource } from 'cdktf';
+import { Fn, type TerraformResource } from 'cdktf';
 import { AUDIT_ARCHIVE_DIR } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
 import { platformStorage } from '../object-storage.js';
@@ -70,10 +70,12 @@ export function sealKeyOf(keeping: Keeping): {
       { type: 'Microsoft.KeyVault/vaults/keys', apiVersion: '2023-07-01', name: `${name}/${KEY}`, properties },
     ],
   };
+  // Unknown in the plan that creates a lost vault again, so that the deployment is repeated for it.
+  const deployment = `${Fn.basename(idOf(vault))}-${KEY}`;
   const key = blocks.resource(
     'resource_group_template_deployment',
     'seal_key',
-    { ...within, name: `${name}-${KEY}`, deployment_mode: 'Incremental', template_content: JSON.stringify(template) },
+    { ...within, name: deployment, deployment_mode: 'Incremental', template_content: JSON.stringify(template) },
     { dependsOn: [vault], lifecycle: { ignoreChanges: ['template_content'] } },
   );
   const made = [
