@@ -51,12 +51,15 @@ async function loseAndRestore({ release, from, to, nodes = 3, megabytes = 0 }: L
 test.for<Loss>([
   { release: OPENBAO, from: 'awskms', to: 'peers' },
   { release: OPENBAO, from: 'azurekeyvault', to: 'static' },
+  // Later releases need a plugin for it.
+  { release: { name: 'openbao', version: '2.6.2' }, from: 'gcpckms', to: 'peers' },
   { release: OPENBAO, from: 'pkcs11', to: 'peers' },
   { release: OPENBAO, from: 'transit', to: 'static' },
   { release: OPENBAO, from: 'static', to: 'transit' },
   { release: OPENBAO, from: 'peers', to: 'awskms' },
   { release: VAULT, from: 'awskms', to: 'awskms' },
   { release: VAULT, from: 'azurekeyvault', to: 'peers' },
+  { release: VAULT, from: 'gcpckms', to: 'transit' },
   { release: { name: 'vault', version: '2.0.1' }, from: 'transit', to: 'transit' },
   { release: VAULT, from: 'peers', to: 'shamir' },
 ])(
@@ -100,6 +103,28 @@ test('an agent under systemd creates a record for each root key, and the rekey a
   records.push(await newestRecord());
   expect(new Set(records.filter(Boolean)).size).toBe(3);
   expect(await cluster.run('keys rekey', ...both, '--plan')).not.toContain('root key');
+});
+
+test('a stack can refuse records, and status reports its earlier backups until a record opens them', {
+  timeout: 600_000,
+}, async ({ onTestFinished }) => {
+  const cluster = await DoomedCluster.create(['alice', 'bob', 'carol']);
+  const { lab, holders } = cluster;
+  onTestFinished(() => lab.remove());
+  const deploy = (recoveryRecords: boolean) => {
+    const custody = `Custody.pgp({ recipients: shareHolders('holders'), threshold: 2, recoveryRecords: ${recoveryRecords} })`;
+    const further = `...{ custody: ${custody} }, snapshots: Snapshots.every('24h')`;
+    holders.writeProject(lab, "Engine.openbao('2.7.2')", 'Seal.transit()', further);
+    return lab.deploy();
+  };
+  const status = () => expect.poll(() => cluster.run('status'), { timeout: 60_000, interval: 2_000 });
+  await deploy(false);
+  await cluster.run('snapshot take');
+  expect((await lab.quorate(['doctor', lab.environment])).text).toContain('all data and backups are lost');
+  await deploy(true);
+  await status().toMatch(/QRT-SNAPSHOT-UNRECORDED.*only the seal's key opens \d retained/);
+  await cluster.run('snapshot take');
+  await status().not.toContain('QRT-SNAPSHOT-UNRECORDED');
 });
 
 test('with its store, a destroyed cluster is adopted under another seal from a file and two kits', {

@@ -43,6 +43,10 @@ export interface PlayedCloud extends Cloud {
   machinesIn(zone: string): readonly string[];
   /** What it has that the test did not give it. */
   left(): readonly string[];
+  /** Deletes every machine with its disk. */
+  loseMachines(): Promise<void>;
+  /** Ends the key's waiting period after a deletion: nothing that it has encrypted opens again. */
+  loseSealKey(): void;
 }
 
 const METADATA = '169.254.169.254';

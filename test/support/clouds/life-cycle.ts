@@ -1,30 +1,29 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { carriedPackages } from '../../../src/image/machine/stock-packages.js';
-import { cacheDirectory } from '../../../src/lib/cache-directory.js';
 import type { StatusReport } from '../../../src/schema/index.js';
 import { CountingClient, whileCounting } from '../labs/counting-client.js';
-import { Lab } from '../labs/lab.js';
+import type { Lab } from '../labs/lab.js';
 import { LabAccess } from '../labs/lab-access.js';
-import { HAS_RIG, type Rig, startRig } from '../stock/rig.js';
-import { stockRoot } from '../stock/systems.js';
+import { HAS_RIG, type Rig } from '../stock/rig.js';
 import { until } from '../until.js';
 import type { Json } from './front.js';
-import { startGround } from './ground.js';
 import { TYPED } from './guide.js';
-import { HAS_CLOUD_PROVIDERS, offerCloudProviders } from './providers.js';
-import { type CLOUDS, stackIn } from './stacks.js';
+import { HAS_CLOUD_PROVIDERS } from './providers.js';
+import type { CLOUDS } from './stacks.js';
+import { type StartedCloud, startCloud } from './start.js';
 
 const NEWER = { ENGINE: 'vault@2.0.1', PROTECTED: 'no' };
 const timeout = 1_200_000;
 
 /** The tests of a cluster in this cloud, from the first deploy to its destruction. */
-export function lifeCycleOn({ name, play, location, zones, seal, left }: (typeof CLOUDS)[number]): void {
+export function lifeCycleOn(definition: (typeof CLOUDS)[number]): void {
+  const { name, zones, seal, left } = definition;
   describe.runIf(HAS_RIG && HAS_CLOUD_PROVIDERS)(`a cluster on ${name}, made by its real provider`, { timeout }, () => {
+    let started: StartedCloud | undefined;
     let rig: Rig;
-    let cloud: ReturnType<typeof play>;
-    let ground: Awaited<ReturnType<typeof startGround>>;
+    let cloud: StartedCloud['cloud'];
+    let ground: StartedCloud['ground'];
     let lab: Lab;
     let access: LabAccess;
     let status: StatusReport;
@@ -65,29 +64,16 @@ export function lifeCycleOn({ name, play, location, zones, seal, left }: (typeof
     }
 
     beforeAll(async () => {
-      // The proxy of the commands leads to no mirror.
-      await carriedPackages(join(cacheDirectory(), 'packages'), AbortSignal.timeout(timeout));
-      if (name === 'google') await stockRoot('google-debian-12');
-      rig = await startRig({ kind: 'nspawn' });
-      cloud = play(rig);
+      started = await startCloud(definition);
+      ({ rig, cloud, ground, lab } = started);
       // Longer than an engine gets for its start: 30 s times the performance multiplier.
       cloud.world.roles.delayMs = 180_000;
-      ground = await startGround(rig, cloud);
-      const main = stackIn(
-        name,
-        { ...location, cidr: rig.network, operators: [`${rig.operator}/32`] },
-        ground.certificate,
-      );
-      const variables = { ...ground.variables, ...offerCloudProviders(rig.dir), CI: '' };
-      lab = Lab.create({ label: name, main, variables });
       access = new LabAccess(lab);
     }, timeout);
 
     afterAll(async () => {
       await access?.close();
-      await ground?.stop();
-      await rig?.stop();
-      await lab?.remove();
+      await started?.stop();
     }, timeout);
 
     test('has five voters after a deploy with the role that quorate permissions prints, and a second plan is empty', async () => {

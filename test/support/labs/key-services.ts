@@ -5,12 +5,15 @@ import { join } from 'node:path';
 import { sha256Of } from '../../../src/lib/index.js';
 import type { EngineRelease } from '../../../src/schema/index.js';
 import { sealPlugin } from '../agent/seal-plugins.js';
+import { startFront } from '../clouds/front.js';
+import { playGoogle } from '../clouds/google/google.js';
+import { PROJECT, REGION } from '../clouds/google/world.js';
 import { testEngine } from '../engine/test-engine.js';
 import { PIN, SOFT_HSM } from '../stock/hardware.js';
 import { EmulatedAws } from './emulated-aws.js';
 import { EmulatedAzure } from './emulated-azure.js';
 
-export type SealName = 'shamir' | 'peers' | 'static' | 'transit' | 'awskms' | 'azurekeyvault' | 'pkcs11';
+export type SealName = 'shamir' | 'peers' | 'static' | 'transit' | 'awskms' | 'azurekeyvault' | 'gcpckms' | 'pkcs11';
 
 /** Sources for a stack. */
 export interface Sealed {
@@ -31,6 +34,7 @@ const fileOf = async (release: EngineRelease, path: string) =>
 export async function sealedBy(seal: SealName, release: EngineRelease, dir: string): Promise<Sealed> {
   const binary = await testEngine(release.version, release.name);
   const engine = await fileOf(release, binary);
+  if (seal === 'gcpckms') return await inCloudKms(release, binary, join(dir, 'google'));
   if (seal !== 'awskms' && seal !== 'azurekeyvault' && seal !== 'pkcs11')
     return { engine, seal: `Seal.${seal}()`, further: '', lose: () => undefined };
   const plugins = release.name === 'openbao' ? [await sealPlugin(seal)] : [];
@@ -54,6 +58,27 @@ export async function sealedBy(seal: SealName, release: EngineRelease, dir: stri
     further: `${further} proxy: { url: '${azure.proxy}' },`,
     credentials,
     lose: () => azure.stop(),
+  };
+}
+
+/** For an engine that has this seal built in. The engine is a script that has it trust the emulator. */
+async function inCloudKms(release: EngineRelease, binary: string, dir: string): Promise<Sealed> {
+  const google = playGoogle();
+  const { variables, stop } = await startFront(google);
+  const name = `projects/${PROJECT}/locations/${REGION}/keyRings/acme/cryptoKeys/seal`;
+  google.world.objects.set(name, { primary: { name: `${name}/cryptoKeyVersions/1`, state: 'ENABLED' } });
+  const script = join(dir, release.name);
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(script, `#!/bin/sh\nexport SSL_CERT_FILE=${variables.SSL_CERT_FILE}\nexec ${binary} "$@"\n`, {
+    mode: 0o755,
+  });
+  const key = { project: PROJECT, region: REGION, keyRing: 'acme', cryptoKey: 'seal', credentialsId: '1' };
+  return {
+    engine: await fileOf(release, script),
+    seal: `Seal.gcpCkms(${JSON.stringify(key)})`,
+    further: `proxy: { url: '${variables.HTTPS_PROXY}' },`,
+    credentials: google.variables['GOOGLE_CREDENTIALS'] ?? '',
+    lose: stop,
   };
 }
 

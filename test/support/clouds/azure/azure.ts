@@ -27,6 +27,20 @@ export function playAzure(rig?: Rig, world = new World(rig)): PlayedCloud & { re
     answer: (call) => answer(world, call),
     layout: () => layoutOf(world),
     machinesIn: (zone) => world.all('virtualMachines').flatMap(({ name, zones }) => (zones[0] === zone ? name : [])),
+    async loseMachines() {
+      for (const { id, name, properties } of world.all('virtualMachines')) {
+        await world.rig?.destroy(name);
+        for (const one of [id, properties.storageProfile.osDisk.managedDisk.id])
+          world.objects.delete(one.toLowerCase());
+      }
+    },
+    loseSealKey() {
+      for (const { id } of world.all('vaults')) {
+        const gone = [...world.objects.keys()].filter((key) => `${key}/`.startsWith(`${id.toLowerCase()}/`));
+        for (const key of gone) world.objects.delete(key);
+      }
+      world.keys.clear();
+    },
     left: () => [
       ...[...world.objects.values()]
         .map(({ id }) => id)

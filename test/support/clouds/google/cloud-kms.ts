@@ -75,7 +75,7 @@ function forEngines(world: World, call: Call): Answer {
   if (!primary) return ending(NOT_FOUND);
   if (method === 'GetCryptoKey') return ending(OK, 'CryptoKey', { name, purpose: 1 });
   if (primary.state !== 'ENABLED') return ending(FAILED_PRECONDITION);
-  const key = createHash('sha256').update(name).digest();
+  const key = createHash('sha256').update(primary.name).digest();
   if (method === 'Decrypt')
     return ending(OK, 'DecryptResponse', {
       plaintext: createDecipheriv('aes-256-ctr', key, data.subarray(0, 16)).update(data.subarray(16)),

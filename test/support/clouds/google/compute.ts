@@ -208,7 +208,7 @@ async function act(world: World, call: Call, object: Json, verb: string): Promis
   else throw new Error(`no deploy should ${verb} ${object.name}`);
 }
 
-async function remove(world: World, name: string): Promise<void> {
+export async function remove(world: World, name: string): Promise<void> {
   const { selfLink, machineType, disks, name: own } = world.found(name);
   if (machineType) {
     await world.rig?.destroy(own);

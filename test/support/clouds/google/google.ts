@@ -6,7 +6,7 @@ import type { Answer, Call, Json } from '../front.js';
 import type { Layout, PlayedCloud } from '../ground.js';
 import { cloudKms } from './cloud-kms.js';
 import { cloudStorage } from './cloud-storage.js';
-import { compute } from './compute.js';
+import { compute, remove } from './compute.js';
 import { DEPLOYER, HUB, LINK, PROJECT, refuse, World } from './world.js';
 
 /** One of the addresses of Private Google Access, and one that health checks come from. */
@@ -34,6 +34,13 @@ export function playGoogle(rig?: Rig, world = new World(rig)): PlayedCloud & { r
     answer: (call) => answer(world, call),
     layout: () => layoutOf(world),
     machinesIn: (zone) => world.all('instances').flatMap((one) => (one.zone.endsWith(`/${zone}`) ? one.name : [])),
+    async loseMachines() {
+      for (const { selfLink } of world.all('instances')) await remove(world, selfLink.replace(LINK, ''));
+    },
+    // Google keeps a key without its material. The guide has people add a version to it.
+    loseSealKey() {
+      for (const key of world.all('cryptoKeys')) key.primary.name = `${key.name}/cryptoKeyVersions/2`;
+    },
     left: () =>
       [...world.objects].flatMap(([name, { primary, peerings = [] }]) => {
         if (name === HUB) return peerings.map(({ name: own }: Json) => `the peering ${own}`);
