@@ -30,3 +30,8 @@ export function placeholderFor(name: string): string {
 export function hasPlaceholder(value: unknown): boolean {
   return JSON.stringify(value ?? null).includes(ASSUMED);
 }
+
+/** The text with the name of each placeholder in its place. */
+export function withoutPlaceholders(text: string): string {
+  return text.replaceAll(new RegExp(`${ASSUMED}([\\w.-]+):[0-9a-f]{8}`, 'g'), '$1');
+}

@@ -12,6 +12,7 @@ import { RunningProvider } from '../running-provider.js';
 import { isAssigned, variableArguments } from '../variables.js';
 import { offlineConfiguration, type StackConfiguration, stackConfiguration, without } from './configuration.js';
 import { declarationOf, stackDigest } from './digest.js';
+import { withOtherStacks } from './other-stacks.js';
 import { CONFIGURATION_FILE, configurationFilesIn, omittedDifferences, type Revision, readStack } from './revision.js';
 import { asRealPlan, changedNonResources, standInTypes } from './stand-ins.js';
 
@@ -52,8 +53,8 @@ export async function planOffline(
 ): Promise<OfflinePlan> {
   const [older, newer] = [readStack(base), readStack(head)];
   const [omitted, declaration] = [omittedDifferences(older, newer), declarationOf(newer)];
-  const before = prepare(base, older.stack, head.root, assignments);
-  const after = prepare(head, newer.stack, head.root, assignments);
+  const before = prepare(base, withOtherStacks(older), head.root, assignments);
+  const after = prepare(head, withOtherStacks(newer), head.root, assignments);
   const isUnchanged = haveSameInputs(before, after);
   const { plan, errors } = isUnchanged ? { plan: EMPTY_PLAN, errors: [] } : await applyAndPlan(before, after);
   const visible = Object.entries(isUnchanged ? {} : newer.stack.variable).filter(([, { sensitive }]) => !sensitive);

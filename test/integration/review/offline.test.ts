@@ -1,9 +1,12 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { App, S3Backend, TerraformResource, TerraformStack } from 'cdktf';
 import { expect, test } from 'vitest';
-import { Engine } from '../../../src/constructs/index.js';
+import { Application, Engine, Login } from '../../../src/constructs/index.js';
 import { type Review, refusalOf } from '../../../src/review/index.js';
 import { runTerraform } from '../../../src/terraform/run.js';
+import type { Json } from '../../support/clouds/front.js';
 import { clusterStack, OfflinePair } from '../../support/review/offline-pair.js';
 import { temporaryDir } from '../../support/state/temporary-dir.js';
 
@@ -58,6 +61,42 @@ test.each([
   expect(unclear(await review(foreign({}), foreign(edit)))).toEqual(
     titles.map((title) => expect.stringMatching(title)),
   );
+});
+
+/** The review of a new application, whose role is a resource of the app's stack `prod`. */
+async function reviewApplication(edit = (_: Json): unknown => null): Promise<Review> {
+  const synthesized = (hasApplication: boolean) => {
+    const app = new App({ outdir: tmpdir() });
+    const [prod, config] = [new TerraformStack(app, 'prod'), new TerraformStack(app, 'prod-config')];
+    new S3Backend(prod, { bucket: 'state', key: 'prod.tfstate' });
+    prod.addOverride('terraform.backend.s3.use_lockfile', true);
+    const arn = new TerraformResource(prod, 'shop', { terraformResourceType: 'aws_iam_role' }).getStringAttribute(
+      'arn',
+    );
+    if (hasApplication) new Application(config, 'shop', { reads: ['shop/*'], logins: [Login.awsRole(arn)] });
+    for (const stack of [prod, config]) stack.prepareStack();
+    return { config: config.toTerraform(), prod: prod.toTerraform() };
+  };
+  const [before, after] = [synthesized(false), synthesized(true)];
+  edit(after.config);
+  using pair = new OfflinePair(before.config, after.config);
+  mkdirSync(join(pair.root, 'prod'));
+  writeFileSync(join(pair.root, 'prod/cdk.tf.json'), JSON.stringify(after.prod));
+  return await pair.offline();
+}
+
+test("an application's role from another stack of the app is named in the one sentence", async () => {
+  expect((await reviewApplication()).findings.map(({ title }) => title)).toEqual([
+    'shop may now read shop/*, from role aws_iam_role.shop.arn',
+  ]);
+});
+
+test("a role from another state is not taken for the app's", async () => {
+  const result = await reviewApplication(({ data }) => {
+    data.terraform_remote_state['cross-stack-reference-input-prod'].config.bucket = 'another';
+  });
+  expect(unclear(result)).toEqual([expect.stringContaining('terraform_remote_state')]);
+  expect(JSON.stringify(result.findings)).not.toContain('aws_iam_role');
 });
 
 test('a variable without a value is named, also in a stack that the base does not have', async () => {

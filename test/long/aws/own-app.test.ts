@@ -113,7 +113,18 @@ describe.runIf(HAS_RIG && HAS_PROVIDER && HAS_VAULT_PROVIDER)('the example app',
 
   test('gives the shop its secret with one sentence in the review', async () => {
     token = (await quorate('keys root prod --key', holders.key('alice'), holders.key('bob'))).stdout;
-    const { text } = await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --auto-approve');
+    const [statement = ''] = /^new Application.*/m.exec(EXAMPLE) ?? [];
+    edit(statement, '// Not yet.');
+    await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --auto-approve');
+    const commit = 'git init -q && git add main.ts cdktf.json tsconfig.json package.json stacks && git commit -qm base';
+    const author = { GIT_AUTHOR_NAME: 'a', GIT_COMMITTER_NAME: 'a', EMAIL: 'a@example.com' };
+    expect((await lab.run('sh', ['-ec', commit], { variables: author })).text).toBe('');
+    edit('// Not yet.', statement);
+
+    const review = await lab.quorate('review --stack prod-config --against HEAD --out review.json'.split(' '));
+    expect(review.stdout, review.text).toContain('shop may now read shop/*, from role aws_iam_role.node.arn');
+    expect(review.stdout.split('\n').filter(Boolean).length, review.stdout).toBeLessThanOrEqual(10);
+    const { text } = await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --approved review.json');
     expect(text).toContain(`shop may now read shop/*, from role arn:aws:iam::${ACCOUNT}:role/shop`);
     await quorate(`exec prod -- ${binary} kv put secret/shop/db password=open-sesame`);
   });

@@ -1,5 +1,5 @@
 // What the resources of an `Application` allow, as one sentence.
-import { APPLICATION_PREFIX, periodOf } from '../../../schema/index.js';
+import { APPLICATION_PREFIX, periodOf, withoutPlaceholders } from '../../../schema/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import { isIssuerCheck } from '../../mask/sensitive-attributes.js';
 import type { ResourceChange } from '../../plan/format.js';
@@ -32,7 +32,7 @@ const OF_JWT = `role_type user_claim claim_mappings bound_audiences bound_claims
 /** For each kind of role: who logs in, and the arguments that this describes or that cannot widen it. */
 const ROLES: Readonly<Record<string, readonly [who: (values: unknown) => string, described: string]>> = {
   vault_aws_auth_backend_role: [
-    (values) => `role ${textsIn(values, ['bound_iam_principal_arns']).join(' or ')}`,
+    (values) => `role ${withoutPlaceholders(textsIn(values, ['bound_iam_principal_arns']).join(' or '))}`,
     'auth_type bound_iam_principal_arns',
   ],
   vault_jwt_auth_backend_role: [(values) => `${backendOf(values)} with ${claimsOf(values)}`, OF_JWT],
