@@ -1,4 +1,4 @@
-import { type TerraformResource, TerraformStack } from 'cdktf';
+import { Fn, type TerraformResource, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { LABELS } from '../../platforms/machines/recipe.js';
 import { Blocks } from '../cloud/blocks.js';
@@ -63,4 +63,12 @@ export function groupOf(
     return pinned(new QuorateStorageLock(scope, 'storage-lock', { environment, site, container, days }), 'snapshots');
   };
   return { blocks, prefix, within, located: { ...within, location, tags }, lockStorage };
+}
+
+/**
+ * A name that is another one for every replacement; ignore its changes. Terraform creates the replacement of what machines
+ * depend on before it destroys the old object.
+ */
+export function withSuffix(name: string): string {
+  return `${name}-${Fn.substr(Fn.uuid(), 0, 8)}`;
 }

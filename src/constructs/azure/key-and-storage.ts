@@ -5,10 +5,12 @@ import { idOf } from '../cloud/blocks.js';
 import { platformStorage } from '../object-storage.js';
 import type { Placement } from '../placement.js';
 import type { StorageDays } from '../storage-days.js';
-import type { Group } from './group.js';
+import { type Group, withSuffix } from './group.js';
 import { endpointOf, type Network } from './network.js';
 
 const KEY = 'seal';
+/** The position of the resource group among the parts of an ID. */
+const GROUP_IN_ID = 4;
 const CONTAINER = 'snapshots';
 /** For so many days after its retention a deleted copy can still be read, and for as many more it can be undeleted. */
 const UNDO_DAYS = 14;
@@ -49,7 +51,7 @@ export function sealKeyOf(keeping: Keeping): {
   readonly holder: TerraformResource;
 } {
   const { group, network, name, user, isProtected } = keeping;
-  const { blocks, within, located } = group;
+  const { blocks, located } = group;
   const tenant_id = blocks.data('client_config', 'current').getStringAttribute('tenant_id');
   const vault = blocks.resource(
     'key_vault',
@@ -71,12 +73,15 @@ export function sealKeyOf(keeping: Keeping): {
     ],
   };
   // Unknown in the plan that creates a lost vault again, so that the deployment is repeated for it.
-  const deployment = `${Fn.basename(idOf(vault))}-${KEY}`;
+  const resource_group_name = Fn.element(Fn.split('/', idOf(vault)), GROUP_IN_ID);
   const key = blocks.resource(
     'resource_group_template_deployment',
     'seal_key',
-    { ...within, name: deployment, deployment_mode: 'Incremental', template_content: JSON.stringify(template) },
-    { dependsOn: [vault], lifecycle: { ignoreChanges: ['template_content'] } },
+    {
+      ...{ resource_group_name, name: withSuffix(`${name}-${KEY}`) },
+      ...{ deployment_mode: 'Incremental', template_content: JSON.stringify(template) },
+    },
+    { dependsOn: [vault], lifecycle: { ignoreChanges: ['name', 'template_content'] } },
   );
   const made = [
     assigned(keeping, 'seal', 'Key Vault Crypto Service Encryption User', `${idOf(vault)}/keys/${KEY}`, [key]),

@@ -3,7 +3,7 @@ import { PORTS } from '../../schema/index.js';
 import { idOf } from '../cloud/blocks.js';
 import { OPEN_PORTS } from '../cloud/platform.js';
 import type { Access } from '../self-managed.js';
-import type { Group } from './group.js';
+import { type Group, withSuffix } from './group.js';
 import type { AzurePlatformProps } from './props.js';
 
 /** Where the machines are. */
@@ -147,12 +147,12 @@ export function endpointOf(
     subresource_names: [subresource],
     is_manual_connection: false,
   };
-  const endpoint = blocks.resource('private_endpoint', subresource, {
-    ...located,
-    name,
-    subnet_id: network.subnet,
-    private_service_connection: connection,
-  });
+  const endpoint = blocks.resource(
+    'private_endpoint',
+    subresource,
+    { ...located, name: withSuffix(name), subnet_id: network.subnet, private_service_connection: connection },
+    { lifecycle: { ignoreChanges: ['name'] } },
+  );
   const tagged = { ...within, tags: located.tags };
   const zone = blocks
     .resource('private_dns_zone', subresource, { ...tagged, name: privateName })
