@@ -116,7 +116,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER && HAS_VAULT_PROVIDER)('the example app',
     const [statement = ''] = /^new Application.*/m.exec(EXAMPLE) ?? [];
     edit(statement, '// Not yet.');
     await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --auto-approve');
-    const commit = 'git init -q && git add main.ts cdktf.json tsconfig.json package.json stacks && git commit -qm base';
+    const commit = 'git init -q && git add main.ts cdktf.json tsconfig.json stacks && git commit -qm base';
     const author = { GIT_AUTHOR_NAME: 'a', GIT_COMMITTER_NAME: 'a', EMAIL: 'a@example.com' };
     expect((await lab.run('sh', ['-ec', commit], { variables: author })).text).toBe('');
     edit('// Not yet.', statement);
