@@ -55,6 +55,9 @@ async function answer(world: World, call: Call): Promise<Answer> {
   if (path.endsWith('/token')) return signIn(world, call);
   if (path.endsWith('/userinfo')) return [200, { email: DEPLOYER }];
   const [service] = host.split('.');
+  // With a key file, Google's gRPC clients sign their own tokens (AIP-4111).
+  const token = call.headers.authorization?.replace('Bearer ', '') ?? '';
+  if (!world.tokens.has(token) && isSigned(token)) world.tokens.set(token, DEPLOYER);
   if (world.disabled.has(host))
     refuse(403, 'PERMISSION_DENIED', `${host} has not been used in project 1 before or it is disabled.`);
   if (service === 'compute' || path.startsWith('/compute/')) return [200, await compute(world, call)];
@@ -66,10 +69,13 @@ async function answer(world: World, call: Call): Promise<Answer> {
   return [200, { state: world.disabled.has(path.split('/').at(-1) ?? '') ? 'DISABLED' : 'ENABLED' }];
 }
 
+function isSigned(jwt: string): boolean {
+  const [header, claims, signature = ''] = jwt.split('.');
+  return verify('sha256', Buffer.from(`${header}.${claims}`), publicKey, Buffer.from(signature, 'base64url'));
+}
+
 function signIn(world: World, { body }: Call): Answer {
-  const [header, claims, signature = ''] = new URLSearchParams(String(body)).get('assertion')?.split('.') ?? [];
-  const isSigned = verify('sha256', Buffer.from(`${header}.${claims}`), publicKey, Buffer.from(signature, 'base64url'));
-  return isSigned
+  return isSigned(new URLSearchParams(String(body)).get('assertion') ?? '')
     ? [200, { access_token: world.issue(DEPLOYER), expires_in: 3599, token_type: 'Bearer' }]
     : [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }];
 }
