@@ -4,6 +4,8 @@ import { type AgentChannel, type AgentReply, type AgentRequest, DEFAULT_TIMEOUT_
 
 const refusal = z.object({ code: z.string().regex(/^QRT-[A-Z0-9-]+$/), message: z.string(), cure: z.string() });
 const NO_SUCH_COMMAND = 404;
+/** A restart waits for the old process to hand over leadership, and 90 s at most for a slow machine's engine to answer. */
+export const RESTART_TIMEOUT_MS = 100_000;
 
 /** Sends requests to one agent. Its refusal arrives as the `QuorateError` that it threw. */
 export class AgentCalls {
