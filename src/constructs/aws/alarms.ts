@@ -99,7 +99,8 @@ export function alarms(scope: Construct, props: AlarmsProps): void {
     const stale = metric(FIGURE.snapshotAge, 'Maximum', MISSED_SNAPSHOTS * snapshotSeconds + PERIOD_SECONDS);
     alarm('stale_snapshot', `Snapshots are not taken as they should be: ${command}.`, stale, PERIODS);
   }
-  if (topicArn !== undefined) keyInDanger(scope, keyArns, topicArn);
+  // EventBridge rejects an empty list.
+  if (topicArn !== undefined && keyArns.length > 0) keyInDanger(scope, keyArns, topicArn);
 }
 
 function keyInDanger(scope: Construct, keyArns: readonly string[], topicArn: string): void {

@@ -1,25 +1,19 @@
 import { DataAwsCallerIdentity } from '@cdktf/provider-aws/lib/data-aws-caller-identity/index.js';
-import type { KmsKey } from '@cdktf/provider-aws/lib/kms-key/index.js';
-import type { S3Bucket } from '@cdktf/provider-aws/lib/s3-bucket/index.js';
 import { Aspects, Lazy, Token } from 'cdktf';
 import type { Construct } from 'constructs';
 import { amiRecipe } from '../../platforms/aws/recipe.js';
-import { AUDIT_ARCHIVE_DIR, partitionOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
+import { partitionOf, USUAL_ARCHITECTURE } from '../../schema/index.js';
 import { architectureNamed } from '../architecture.js';
-import { Audit } from '../audit.js';
 import type { Custody } from '../custody.js';
 import { QuorateOperator, QuoratePreflight } from '../l1/index.js';
-import type { SnapshotStorage } from '../object-storage.js';
 import { pinned, takenAddresses } from '../pinned.js';
 import type { Placement, PlacementRequest, Platform } from '../placement.js';
-import type { Snapshots } from '../snapshots.js';
-import { assertDays, storageDays } from '../storage-days.js';
+import { assertDays } from '../storage-days.js';
 import { alarms } from './alarms.js';
 import { Balancer, dnsRecord, privateZone } from './balancer.js';
-import { type BucketProps, copyToAccount, protectedBucket, protectFormerBucket } from './bucket.js';
 import { connect } from './connect.js';
 import type { AwsResources } from './handles.js';
-import { protectedKey, protectFormerKey, replicaOf } from './key.js';
+import { bucketName, sealOf, storesOf } from './key-and-storage.js';
 import { awsMachines, bakedImage, userData } from './machines.js';
 import { Bounded, NodeRole } from './node-role.js';
 import { peerOf, refuseTheWorld } from './peer.js';
@@ -136,8 +130,8 @@ export class AwsPlatform implements Platform {
 
     const node = new NodeRole(scope, `quorate-${environment}-${region}`);
     const keys = { account, partition: partitionOf(region), breakGlassRole, environment, isProtected, renewsPolicy };
-    const seal = this.#seal(scope, request, node, keys);
-    const stores = this.#stores(scope, request, node, keys, seal.key);
+    const seal = sealOf(scope, this.props, request, node, keys);
+    const stores = storesOf(scope, this.props, request, node, keys, seal.key);
 
     const { network, access, facade } = connected;
     const entrance = { vpcId: network.vpcId, isProtected, port, isNamed };
@@ -165,7 +159,7 @@ export class AwsPlatform implements Platform {
       environment,
       nodes: slots.length,
       balancer,
-      keyArns: seal.key ? [seal.key.arn] : [],
+      keyArns: [seal.key?.arn ?? seal.keyId].filter(mayBeKeyArn),
       snapshotSeconds: request.snapshots?.period,
       topicArn: this.props.alarmTopicArn,
     });
@@ -270,113 +264,6 @@ export class AwsPlatform implements Platform {
       'preflight',
     );
   }
-
-  #seal(scope: Construct, { seal }: PlacementRequest, node: NodeRole, { environment, ...owner }: Keys) {
-    const { region } = this.props;
-    if (seal?.type === 'transit' && !('address' in seal.options))
-      throw new Error('Seal.transit() only works on the local platform; on AWS leave the seal out');
-    if (seal?.former !== undefined) {
-      throw new Error(
-        `On AWS a cluster cannot be moved to another seal yet, received ${seal.type} after ${seal.former.type}`,
-      );
-    }
-    if (seal !== undefined) {
-      if (owner.isProtected) protectFormerKey(scope, 'seal');
-      const isHere = seal.type === 'awskms' && seal.options['region'] === region && !seal.options['endpoint'];
-      const keyId = isHere ? seal.options['kms_key_id'] : undefined;
-      return { stanza: { type: seal.type, options: seal.options }, keyId };
-    }
-    const alias = `quorate-${environment}-seal`;
-    const key = protectedKey(scope, 'seal', {
-      alias,
-      description: 'Unseals the cluster. Whoever destroys it destroys the cluster and all of its snapshots.',
-      ...owner,
-      isMultiRegion: this.props.sealReplicaRegion !== undefined,
-      users: {
-        sid: 'NodesUnseal',
-        actions: ['kms:Encrypt', 'kms:Decrypt', 'kms:DescribeKey'],
-        condition: { ArnEquals: { 'aws:PrincipalArn': node.engine.arn } },
-      },
-    });
-    node.mayUnseal(key.arn);
-    if (this.props.sealReplicaRegion) replicaOf(scope, 'seal', key, this.props.sealReplicaRegion, owner);
-    const stanza = { type: 'awskms', region, kmsKeyId: key.arn } as const;
-    return { stanza, key, keyId: `alias/${alias}` };
-  }
-
-  /** Creates buckets for copies of snapshots and for audit logs, unless the stack names its own. */
-  #stores(
-    scope: Construct,
-    { snapshots, environment }: PlacementRequest,
-    node: NodeRole,
-    keys: Keys,
-    sealKey?: KmsKey,
-  ): Stores {
-    const { region, auditDays = 0 } = this.props;
-    const ownSnapshots = snapshots?.storage === null;
-    if (keys.isProtected && !ownSnapshots) protectFormerBucket(scope, 'snapshots');
-    if (keys.isProtected && auditDays === 0) protectFormerBucket(scope, 'audit');
-    if (!ownSnapshots && auditDays === 0) {
-      if (keys.isProtected) protectFormerKey(scope, 'stores');
-      return { storage: snapshots?.storage ?? null };
-    }
-    const { environment: _, ...owner } = keys;
-    const key = protectedKey(scope, 'stores', {
-      alias: `quorate-${environment}-stores`,
-      description: 'Encrypts what is kept of the cluster: copies of its snapshots, audit logs.',
-      ...owner,
-      // Nodes that write and operators that restore use the key through S3 only, if their own IAM policies allow it.
-      users: {
-        sid: 'ByStorage',
-        actions: ['kms:Decrypt', 'kms:DescribeKey', 'kms:GenerateDataKey'],
-        condition: { StringEquals: { 'kms:ViaService': `s3.${region}.amazonaws.com` } },
-      },
-    });
-    const own = (id: string, periods: Periods) =>
-      protectedBucket(scope, id, {
-        name: bucketName(keys, id),
-        isProtected: owner.isProtected,
-        keyArn: key.arn,
-        neededKeys: sealKey ? [key, sealKey] : [key],
-        ...periods,
-      });
-    const copies = ownSnapshots
-      ? this.#snapshotBucket(snapshots, own, key, scope, node)
-      : { storage: snapshots?.storage ?? null };
-    if (auditDays === 0) return { ...copies, storageKey: key };
-    const bucket = own('audit', { expiry: { prefix: '', days: auditDays }, retainDays: 0, lockDays: 0 });
-    node.mayShipAudit(bucket.arn, key.arn);
-    return {
-      ...copies,
-      storageKey: key,
-      auditBucket: bucket,
-      audit: Audit.toBucket({ bucket: bucket.bucket, region }),
-    };
-  }
-
-  #snapshotBucket(
-    snapshots: Snapshots,
-    own: (id: string, periods: Periods) => S3Bucket,
-    key: KmsKey,
-    scope: Construct,
-    node: NodeRole,
-  ): Stores {
-    const days = storageDays(snapshots, this.props);
-    const expiry = { prefix: AUDIT_ARCHIVE_DIR, days: days.audit };
-    const bucket = own('snapshots', { expiry, retainDays: days.copies, lockDays: days.lock });
-    node.mayKeepSnapshots(bucket.arn, key.arn);
-    if (this.props.snapshotCopies) copyToAccount(scope, bucket, key, this.props.snapshotCopies);
-    const storage: SnapshotStorage = {
-      bucket: bucket.bucket,
-      region: this.props.region,
-      prefix: '',
-      endpoint: null,
-      kmsKeyId: key.arn,
-      credentialsFile: null,
-      thinnedBy: 'agent',
-    };
-    return { storage, snapshotBucket: bucket };
-  }
 }
 
 /** What must be declared before the machines. */
@@ -390,21 +277,9 @@ interface Surroundings extends ReturnType<typeof connect> {
   readonly names: Record<string, string>;
 }
 
-type Stores = Pick<Placement, 'storage' | 'audit'> &
-  Partial<Pick<AwsResources, 'storageKey' | 'snapshotBucket' | 'auditBucket'>>;
-type Periods = Pick<BucketProps, 'expiry' | 'retainDays' | 'lockDays'>;
-
-interface Keys {
-  readonly isProtected: boolean;
-  readonly account: string;
-  readonly partition: string;
-  readonly breakGlassRole: string;
-  readonly environment: string;
-  readonly renewsPolicy: boolean;
-}
-
-function bucketName({ environment, account }: Keys, id: string): string {
-  return `quorate-${environment}-${id}-${account}`;
+/** CloudTrail names a key by its ARN, never by an alias. */
+function mayBeKeyArn(key: unknown): key is string {
+  return typeof key === 'string' && (Token.isUnresolved(key) || /^arn:.*:key\//.test(key));
 }
 
 /** Each entry becomes rules of its own, so their number has to be known. */

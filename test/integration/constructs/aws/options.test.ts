@@ -8,6 +8,7 @@ import {
   HaCluster,
   type HaClusterProps,
   Platform,
+  Seal,
   Snapshots,
 } from '../../../../src/constructs/index.js';
 import { CALLS } from '../../../../src/platforms/aws/permissions/calls.js';
@@ -63,6 +64,15 @@ describe('a cluster on AWS', () => {
     expect(arm('quorate_preflight')).toMatchObject({ architecture: 'arm64', instance_type: 'm7g.large' });
     expect(arm('aws_launch_template')).toMatchObject({ instance_type: 'm7g.large' });
     expect(() => of({ architecture: 'aarch64' as never })).toThrow(/'arm64' \(AArch64\), received 'aarch64'/);
+  });
+
+  it("watches the stack's own seal key by its ARN, and declares no rule without a key", () => {
+    const patternsFor = (keyId: string) =>
+      stackWith({ alarmTopicArn: 'arn:aws:sns:eu-west-1:1:a' }, { seal: Seal.awsKms({ region: BASE.region, keyId }) })
+        .blocks.filter(({ type }) => type === 'aws_cloudwatch_event_rule')
+        .map(({ values }) => JSON.parse(String(values['event_pattern'])).detail.resources.ARN);
+    const arn = 'arn:aws:kms:eu-west-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab';
+    expect([patternsFor(arn), patternsFor('alias/own')]).toEqual([[[arn]], []]);
   });
 
   it('takes clients on the port of the stack, and connects them to the usual port of the nodes', () => {
