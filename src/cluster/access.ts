@@ -5,7 +5,7 @@ import type { SnapshotCopies, SnapshotDir } from '../snapshots/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 import type { KeysState } from './keys/state.js';
 import type { Logins } from './logins.js';
-import type { DesiredNode, MachineState, TargetState } from './model/index.js';
+import type { BalancerDelays, DesiredNode, MachineState, TargetState } from './model/index.js';
 import type { ClusterSpec } from './spec/cluster-spec.js';
 
 /** The user's command that runs after the trust gate and before the new nodes become voters. */
@@ -35,6 +35,8 @@ export interface ClusterPlatform {
   agent(id: string): Promise<AgentClient>;
   /** The load balancer's view of its targets; null when it does not answer. */
   targets(): Promise<ReadonlyMap<string, TargetState> | null>;
+  /** Undefined for a load balancer that follows its health checks at once. */
+  balancerDelays?(): Promise<BalancerDelays | undefined>;
   /** A token for the node's transit seal, or undefined when the seal needs none. */
   sealToken(id: string): Promise<string | undefined>;
   /**
@@ -50,7 +52,7 @@ export interface ClusterPlatform {
 
 /** Read access to a cluster: enough to observe it, but not to change it. */
 export interface ClusterView {
-  readonly platform: Pick<ClusterPlatform, 'machines' | 'targets'> & {
+  readonly platform: Pick<ClusterPlatform, 'machines' | 'targets' | 'balancerDelays'> & {
     /** @throws Error when there is no machine of this id. */
     agent(id: string): Promise<Pick<AgentClient, 'status' | 'initialization'>>;
   };

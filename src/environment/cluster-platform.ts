@@ -32,6 +32,7 @@ export function clusterPlatform(environment: Environment, slowness?: number): Cl
     },
     agent: (id) => environment.agent(id, slowness),
     targets: async () => (await environment.platformClient()).targets(),
+    balancerDelays: async () => (await environment.platformClient()).balancerDelays,
     sealToken: (id) => sealTokenFor(environment, id),
     snapshotStorage: async (clusterId) => {
       // Amazon slows large transfers through an Instance Connect endpoint down. The SSH session to a host is as fast as any.

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { AgentChannel } from '../channel/index.js';
-import type { MachineState, TargetState } from '../cluster/index.js';
+import type { BalancerDelays, MachineState, TargetState } from '../cluster/index.js';
 import type { ServerListener } from '../custody/index.js';
 import type { Firewall, HostProblem, MachineRecord, ServerSystem } from '../drivers/index.js';
 import type { ProgramFile } from '../image/index.js';
@@ -67,6 +67,8 @@ export interface PlatformClient {
   sweep(id: string): Promise<void>;
   /** What the load balancer says about its targets; null when it does not answer. */
   targets(): Promise<ReadonlyMap<string, TargetState> | null>;
+  /** @default it follows its health checks at once */
+  readonly balancerDelays?: BalancerDelays;
   /** The load balancer as `quorate status` shows it; null when there is none or it does not answer. */
   balancer(): Promise<StatusReport['load_balancer']>;
   /**

@@ -19,6 +19,14 @@ export type MachineState = 'running' | 'stopped' | 'gone' | 'unknown';
  */
 export type TargetState = 'absent' | 'unhealthy' | 'healthy' | 'draining' | 'drained' | 'unknown';
 
+/** How long a cloud's load balancer may take beyond its health checks, in milliseconds. */
+export interface BalancerDelays {
+  /** From the registration of a target until its first health check. */
+  readonly registration: number;
+  /** For which a target still gets new connections after it is reported as unhealthy. */
+  readonly withdrawal: number;
+}
+
 /**
  * How a node's runtime configuration compares with the desired one.
  * `outdated`: the desired one still has to be delivered; `restart`: it is delivered and takes effect after a restart.
@@ -77,6 +85,8 @@ export interface Observed {
   readonly missingPlugins: readonly string[];
   /** How the engine's settings differ from the declared ones; also empty while they cannot be read. */
   readonly differences: readonly string[];
+  /** @default none */
+  readonly balancerDelays?: BalancerDelays;
   /** Left out with any other seal. */
   readonly peerSeal?: ObservedPeerSeal;
 }

@@ -39,11 +39,12 @@ export async function observe(
   opState: OperationState,
   hook: HookState | null = null,
 ): Promise<Observation> {
-  const [nodes, { custody, secured }, paused, peers] = await Promise.all([
+  const [nodes, { custody, secured }, paused, peers, balancerDelays] = await Promise.all([
     observeNodes(access.platform, spec, opState),
     access.keys(),
     readPause(access.store),
     hasPeerSeal(spec) ? findPeerSeal(access.store) : undefined,
+    access.platform.balancerDelays?.(),
   ]);
   const expected = 'clusterId' in custody ? custody.clusterId : null;
   const current = nodes.filter(({ machine }) => !opState.stale.includes(machine.id));
@@ -59,6 +60,7 @@ export async function observe(
     hook,
     missingPlugins: [],
     differences: [],
+    ...(balancerDelays && { balancerDelays }),
     ...(peers && { peerSeal: { ...peers, members: peers.members.map(({ id }) => id) } }),
   };
   return { observed, nodes };

@@ -1,5 +1,4 @@
 // An engine that is removed or stops answers its open connections with errors, so they end first (decision 065).
-import { setTimeout as delay } from 'node:timers/promises';
 import { waitUntil } from '../../lib/index.js';
 import { hasPortBlock, SERVING_CODES, slownessOf } from '../../schema/index.js';
 import { membersOf } from '../spec/cluster-spec.js';
@@ -14,6 +13,10 @@ const SUSPENDED_WAIT_MS = 10_000;
 const POLL_MS = 200;
 /** Time for a load balancer to notice that a node with an address of its own is not ready. */
 const HEALTH_CHECKS_MS = 5_000;
+/** Limit for a load balancer that can be asked to report that. */
+const REPORTED_MS = 30_000;
+/** Each poll renews the suspension. */
+const RENEWAL_MS = 1_000;
 /** Time for a restarted engine to unseal itself and to reach the leader. On a slow cluster, the suspension may end first. */
 const RETURN_MS = 15_000;
 
@@ -64,7 +67,7 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
   try {
     const address = await addressOf(context, id);
     const isBalanced = spec.balancer_address !== null && holds_virtual_ip === undefined;
-    if (isBalanced && !hasPortBlock(address)) await delay(HEALTH_CHECKS_MS, undefined, { signal });
+    if (isBalanced && !hasPortBlock(address)) await awaitWithdrawal(context, id);
     await drainWithdrawn(context, [id], SUSPENDED_WAIT_MS);
     await (isLeader ? whileHolding(context, { leader: id, prepare: async () => restart }) : restart());
     if (spec.seal.type === 'shamir') return;
@@ -73,4 +76,25 @@ export async function restartDrained(context: StepContext, id: string, isLeader:
   } finally {
     await agent.setSuspended(false);
   }
+}
+
+/** Waits until the load balancer sends no new connection to a suspended node. */
+async function awaitWithdrawal({ access: { platform }, signal, progress }: StepContext, id: string): Promise<void> {
+  const agent = await platform.agent(id);
+  const suspendedUntil = (isOver: () => Promise<boolean>, deadlineMs: number) => {
+    const poll = async () => {
+      await agent.setSuspended(true);
+      return (await isOver()) || undefined;
+    };
+    return waitUntil(poll, { deadlineMs, intervalMs: RENEWAL_MS, signal });
+  };
+  const delays = await platform.balancerDelays?.();
+  if (delays) {
+    progress(`waiting until the load balancer sends no more clients to ${id}`);
+    await suspendedUntil(
+      async () => ![undefined, 'healthy'].includes((await platform.targets())?.get(id)),
+      REPORTED_MS,
+    );
+  }
+  await suspendedUntil(async () => false, HEALTH_CHECKS_MS + (delays?.withdrawal ?? 0));
 }

@@ -12,7 +12,11 @@ import { addressOf, pinned } from '../pinned.js';
 
 /** Seconds that open connections get to end by themselves after a machine was deregistered. */
 const DRAINING_SECONDS = '30';
-const PROBE_SECONDS = 10;
+/** The same after it has failed its health checks, which is how nodes leave. By default they would be reset at once. */
+const UNHEALTHY_DRAINING_SECONDS = 90;
+/** The shortest interval that Amazon allows. */
+const PROBE_SECONDS = 5;
+const PROBE_TIMEOUT_SECONDS = 4;
 const PROBES = 2;
 
 interface BalancerProps {
@@ -64,12 +68,16 @@ export class Balancer {
       port: PORTS.api,
       preserveClientIp: 'true',
       deregistrationDelay: DRAINING_SECONDS,
+      targetHealthState: [
+        { enableUnhealthyConnectionTermination: false, unhealthyDrainingInterval: UNHEALTHY_DRAINING_SECONDS },
+      ],
       healthCheck: {
         protocol: 'HTTPS',
         port: String(PORTS.probe),
         path: '/ready',
         matcher: '200',
         interval: PROBE_SECONDS,
+        timeout: PROBE_TIMEOUT_SECONDS,
         healthyThreshold: PROBES,
         unhealthyThreshold: PROBES,
       },

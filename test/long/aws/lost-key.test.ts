@@ -98,7 +98,7 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('a cluster with three share holders', { 
       'nodes: 5': 'nodes: 3',
       'Custody.pgp({ recipients, threshold: Math.floor(recipients.length / 2) + 1 })': custody,
     };
-    account = await prodAccount(changes, VAULT, rented.lab.environment);
+    account = await prodAccount(changes, VAULT, { environment: rented.lab.environment });
     await restore(onAws, ['--snapshot', file]);
     expect(await statusOfProd(aws())).toMatchObject({ cluster_id: clusterId, voters: 3, seal: { type: 'awskms' } });
     expect(await vault(onAws, 'kv get -field=value kv/servers')).toBe('first');

@@ -96,6 +96,7 @@ const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 /** Files that spend most of their time waiting for timeouts or intervals. */
 export const LIGHT: readonly string[] = [
   'integration/agent/slow-upload',
+  'long/aws/zero-errors',
   'long/azure/azure',
   'long/killed-commands/silent-restore',
   'long/leadership/blocked-leader',

@@ -4,7 +4,7 @@ import { acquireEngine } from '../../../src/engine/index.js';
 import type { Permissions } from '../../../src/platforms/aws/permissions/permissions.js';
 import { type EngineRelease, type StatusReport, statusReport } from '../../../src/schema/index.js';
 import type { Lab, Outcome } from '../labs/lab.js';
-import { World } from './platform/world.js';
+import { World, type WorldProps } from './platform/world.js';
 import { prodLab } from './prod-lab.js';
 
 const ENGINE = { name: 'vault', version: '1.21.4' } as const;
@@ -25,7 +25,7 @@ export interface ProdAccount {
 export async function prodAccount(
   changes: Readonly<Record<string, string>> = {},
   release: EngineRelease = ENGINE,
-  environment?: string,
+  { environment, delays }: Partial<Pick<WorldProps, 'environment' | 'delays'>> = {},
 ): Promise<ProdAccount> {
   const { lab, stack } = prodLab('prod', environment);
   // For AWS only the vendor's release is accepted, unless the stack names a file.
@@ -34,7 +34,7 @@ export async function prodAccount(
   for (const [from, to] of Object.entries({ ...engine, ...changes })) changeStack(lab, from, to);
   const synth = await lab.cdktf(['synth', lab.environment]);
   if (synth.exitCode !== 0) throw new Error(synth.text);
-  const world = await World.open({ region: 'eu-west-1', firstSubnet: '10.20.0', environment: lab.environment });
+  const world = await World.open({ region: 'eu-west-1', firstSubnet: '10.20.0', environment: lab.environment, delays });
   await world.buckets.addStateBucket();
   // A first deploy is refused while the keys would be lost with the computer that deploys.
   const moved = await world.quorate(lab, ['store', 'move', lab.environment]);

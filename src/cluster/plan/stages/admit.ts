@@ -35,6 +35,7 @@ export const admit: Stage = (ctx) => {
     until: 'healthy-target',
     nodes: unseen,
     reason: `${list(unseen)} has to pass the balancer's health check`,
+    patience: desired.timing.patience + (ctx.observed.balancerDelays?.registration ?? 0),
     late: () => late(ctx, unseen),
   });
 };

@@ -57,5 +57,5 @@ function isDraining(ctx: PlanContext, id: string): boolean {
   const { target, report } = nodeOf(ctx, id);
   const { withdrawnAt } = recordOf(ctx, id);
   if (report === null || target === 'absent' || target === 'drained' || withdrawnAt === null) return false;
-  return ctx.now - withdrawnAt < ctx.desired.timing.drain;
+  return ctx.now - withdrawnAt < ctx.desired.timing.drain + (ctx.observed.balancerDelays?.withdrawal ?? 0);
 }

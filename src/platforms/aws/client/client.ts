@@ -51,6 +51,8 @@ const TERMINATED_MS = 300_000;
 /** Termination protection still applies for up to 25 s after it was switched off. */
 const LIFTING_MS = 30_000;
 const POLL_MS = 1_000;
+/** Amazon documents "a few minutes" for the first, and nothing for the second: see decision 016. */
+const BALANCER_DELAYS = { registration: 360_000, withdrawal: 40_000 };
 
 interface Props {
   /** Milliseconds to wait after termination protection was switched off. @default {@link LIFTING_MS} */
@@ -81,6 +83,7 @@ export async function openEc2Client({ name, store, sshKey }: ClientOwner, site: 
 /** Machines on EC2: Terraform creates and destroys them, EC2 lists them, and their agents are reached by SSH. */
 export class Ec2Client implements PlatformClient {
   readonly faults = noFaults;
+  readonly balancerDelays = BALANCER_DELAYS;
   readonly dialEngine: PlatformClient['dialEngine'];
   readonly #machines: Ec2Machines;
   readonly #pool = new SshPool();

@@ -1,30 +1,35 @@
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
 import { DescribeInstancesCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import {
+  DescribeTargetGroupAttributesCommand,
   DescribeTargetGroupsCommand,
   DescribeTargetHealthCommand,
   type ElasticLoadBalancingV2Client,
-  type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { Balancer } from '../../../../src/drivers/balancer/balancer.js';
-import { BALANCER_RULES } from '../../../../src/drivers/balancer/options.js';
+import { BalancerTarget, type Delays, type Rules, rulesOf } from './balancer-target.js';
 import type { Changes } from './changes.js';
 
 /**
- * A real load balancer for the target group that the emulator lists: it checks the targets and forwards connections.
+ * A Network Load Balancer for the target group that the emulator lists. It gives each connection to one target, tries no
+ * other, and fails open.
  */
 export class NetworkBalancer {
-  #balancer: Balancer | undefined;
-  readonly #instances = new Map<string, string>();
+  readonly #targets = new Map<string, BalancerTarget>();
+  #rules: Rules | undefined;
+  #turn = 0;
 
+  /** @param addresses on which it listens */
   constructor(
-    private readonly address: string,
+    private readonly addresses: readonly string[],
+    private readonly delays: Delays,
     private readonly ec2: EC2Client,
     private readonly groups: ElasticLoadBalancingV2Client,
   ) {}
 
   /** The state of every target by the id of its instance, in the words of AWS. */
   states(): ReadonlyMap<string, string> {
-    return new Map((this.#balancer?.status().targets ?? []).map(({ id, state }) => [id, state]));
+    return new Map([...this.#targets].flatMap(([id, { state }]) => (state === 'unused' ? [] : [[id, state]])));
   }
 
   start(changes: Changes): void {
@@ -36,41 +41,39 @@ export class NetworkBalancer {
   }
 
   async #poll(): Promise<void> {
-    const { TargetGroups = [] } = await this.groups.send(new DescribeTargetGroupsCommand({}));
-    const [group] = TargetGroups;
-    if (group?.TargetGroupArn === undefined) return;
-    const balancer = this.#balancer ?? (await this.#open(group));
-    const health = new DescribeTargetHealthCommand({ TargetGroupArn: group.TargetGroupArn });
-    const { TargetHealthDescriptions = [] } = await this.groups.send(health);
-    const wanted = TargetHealthDescriptions.flatMap(({ Target }) => Target?.Id ?? []);
-    for (const id of wanted) balancer.attach(id, await this.#addressOf(id));
-    for (const { id } of balancer.status().targets) if (!wanted.includes(id)) balancer.detach(id);
+    const { TargetGroups: [group] = [] } = await this.groups.send(new DescribeTargetGroupsCommand({}));
+    if (group === undefined) return;
+    const { TargetGroupArn } = group;
+    const { Attributes = [] } = await this.groups.send(new DescribeTargetGroupAttributesCommand({ TargetGroupArn }));
+    const isNew = this.#rules === undefined;
+    const rules = Object.assign(this.#rules ?? {}, rulesOf(group, Attributes), this.delays);
+    this.#rules = rules;
+    for (const address of isNew ? this.addresses : []) {
+      const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => this.#serve(client));
+      await once(server.listen(rules.port, address), 'listening');
+    }
+    const { TargetHealthDescriptions = [] } = await this.groups.send(
+      new DescribeTargetHealthCommand({ TargetGroupArn }),
+    );
+    const registered = TargetHealthDescriptions.flatMap(({ Target }) => Target?.Id ?? []);
+    for (const id of registered) {
+      if (!this.#targets.get(id)?.isRegistered)
+        this.#targets.set(id, new BalancerTarget(await this.#addressOf(id), rules));
+    }
+    for (const [id, target] of this.#targets) if (!registered.includes(id)) target.deregister();
   }
 
-  async #open(group: TargetGroup): Promise<Balancer> {
-    const options = {
-      ...BALANCER_RULES,
-      port: Number(group.Port),
-      health_port: Number(group.HealthCheckPort),
-      health_path: String(group.HealthCheckPath),
-      health_interval_ms: Number(group.HealthCheckIntervalSeconds) * 1_000,
-      healthy_threshold: Number(group.HealthyThresholdCount),
-      unhealthy_threshold: Number(group.UnhealthyThresholdCount),
-      drain_ms: 30_000,
-      quiescent_ms: null,
-      reset_on_unhealthy: false,
-    };
-    this.#balancer = new Balancer(this.address, options);
-    await this.#balancer.listen();
-    return this.#balancer;
+  #serve(client: Socket): void {
+    const all = [...this.#targets.values()];
+    const routed = all.filter(({ isRouted }) => isRouted);
+    const chosen = routed.length > 0 ? routed : all.filter(({ state }) => state.startsWith('unhealthy'));
+    const target = chosen[this.#turn++ % chosen.length];
+    if (target) target.pass(client);
+    else client.resetAndDestroy();
   }
 
   async #addressOf(id: string): Promise<string> {
-    const known = this.#instances.get(id);
-    if (known !== undefined) return known;
     const { Reservations } = await this.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }));
-    const address = Reservations?.[0]?.Instances?.[0]?.PrivateIpAddress ?? '';
-    this.#instances.set(id, address);
-    return address;
+    return Reservations?.[0]?.Instances?.[0]?.PrivateIpAddress ?? '';
   }
 }

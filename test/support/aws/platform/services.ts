@@ -22,7 +22,9 @@ export const servicesRequest = z.object({
   /** URL of the emulator. */
   url: z.string(),
   region: z.string(),
-  balancer: z.string(),
+  /** Its addresses. */
+  balancer: z.array(z.string()),
+  delays: z.object({ registrationMs: z.number(), withdrawalMs: z.number() }),
   endpoint: z.string(),
   /** Address from which an Instance Connect endpoint reaches machines. */
   connect: z.string(),
@@ -38,7 +40,7 @@ const params = servicesRequest.parse(JSON.parse(readFileSync(process.argv[2] ?? 
 const { dir, url, region, certificate: cert, key } = params;
 const client = { endpoint: url, region };
 const ec2 = new EC2Client(client);
-const balancer = new NetworkBalancer(params.balancer, ec2, new ElasticLoadBalancingV2Client(client));
+const balancer = new NetworkBalancer(params.balancer, params.delays, ec2, new ElasticLoadBalancingV2Client(client));
 
 metadataService(join(dir, 'metadata')).listen(80, METADATA);
 balancer.start(new Changes(dir));

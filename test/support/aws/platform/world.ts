@@ -39,6 +39,7 @@ import type { Judged } from '../judge/gate.js';
 import { providerVariables } from '../provider.js';
 import { type JudgedAlarm, judgedAlarms, type OwnFigures } from './alarms.js';
 import { judgements, whoAsked } from './asked.js';
+import type { Delays } from './balancer-target.js';
 import { Buckets, STATE_BUCKET } from './buckets.js';
 import { Changes } from './changes.js';
 import { BALANCER_NAME } from './front.js';
@@ -56,6 +57,8 @@ export interface WorldProps {
   /** First subnet of the stack's network, as `10.20.0`. */
   readonly firstSubnet: string;
   readonly environment: string;
+  /** Of the load balancer. @default far shorter than Amazon's */
+  readonly delays?: Delays | undefined;
 }
 
 /**
@@ -323,7 +326,8 @@ export class World {
       dir: this.dir,
       url,
       region,
-      balancer: this.network.balancer,
+      balancer: [this.network.balancer, this.network.fromHost],
+      delays: this.props.delays ?? { registrationMs: 10_000, withdrawalMs: 0 },
       endpoint: this.network.endpoint,
       connect: this.network.connect,
       frontPort: FRONT_PORT,

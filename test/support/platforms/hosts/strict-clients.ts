@@ -6,7 +6,7 @@ import { Agent, request } from 'node:https';
 import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { type ConnectionOptions, createSecureContext } from 'node:tls';
 
 const TIMEOUT_MS = 30_000;
 /** A large body is sent slowly, so that most moments fall into the middle of a request. */
@@ -18,6 +18,8 @@ export interface Target {
   readonly addresses: readonly string[];
   readonly ca: string;
   readonly token: string;
+  /** The name in the certificate. @default the host of each address */
+  readonly servername?: string;
 }
 
 /** What clients have seen. */
@@ -89,7 +91,7 @@ class Client implements Outcome {
   readonly failures: string[] = [];
   slowestMs = 0;
   readonly #agent: Agent;
-  readonly #secureContext: SecureContext;
+  readonly #tls: ConnectionOptions;
   readonly #json: string;
   readonly #expected: RegExp;
   #session: ClientHttp2Session | undefined;
@@ -99,8 +101,11 @@ class Client implements Outcome {
     private readonly login: Omit<Target, 'addresses'>,
     readonly habit: Habit,
   ) {
-    this.#secureContext = createSecureContext({ ca: login.ca });
-    this.#agent = new Agent({ secureContext: this.#secureContext, keepAlive: habit.connection !== 'new' });
+    this.#tls = {
+      secureContext: createSecureContext({ ca: login.ca }),
+      ...(login.servername && { servername: login.servername }),
+    };
+    this.#agent = new Agent({ ...this.#tls, keepAlive: habit.connection !== 'new' });
     const content = randomBytes(habit.body === 'large' ? LARGE.bytes : 16);
     this.#json = JSON.stringify({ input: content.toString('base64') });
     this.#expected =
@@ -139,7 +144,7 @@ class Client implements Outcome {
   /** Node.js closes a session when it receives GOAWAY. */
   async #overHttp2(path: string, json: string): Promise<string> {
     if (this.#session === undefined || this.#session.closed || this.#session.destroyed)
-      this.#session = connect(this.address, { secureContext: this.#secureContext }).on('error', () => undefined);
+      this.#session = connect(this.address, this.#tls).on('error', () => undefined);
     const headers = { ':method': 'POST', ':path': path, 'x-vault-token': this.login.token };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const stream = this.#session.request(headers, { signal }).on('error', () => undefined);

@@ -5,6 +5,7 @@ import {
   type NodeReport,
   type Observed,
 } from '../../../../src/cluster/model/index.js';
+import { waitKey } from '../../../../src/cluster/plan/decision.js';
 import { noteObservation, plan } from '../../../../src/cluster/plan/index.js';
 import { engineCapabilities } from '../../../../src/engine/index.js';
 import {
@@ -80,6 +81,20 @@ describe('a new node is trusted (law 5)', () => {
     const healthy = NEW.reduce((observed, id) => withNode(observed, id, { target: 'healthy' }), admitted);
     expect(decided({ ...WANTED, hook: true }, healthy)).toBe('hook');
     expect(decided(WANTED, healthy)).toBe('release');
+  });
+
+  test("and has as long for the load balancer's health check as its registration may take", () => {
+    const admitted = joined(PROVEN, { admitted: true });
+    const waited = (ms: number, registration: number) => {
+      const waiting = { key: waitKey('healthy-target', NEW), since: NOW - ms };
+      const balancerDelays = { registration, withdrawal: 0 };
+      return decided(WANTED, { ...admitted, balancerDelays, opState: { ...admitted.opState, waiting } });
+    };
+    expect([waited(61_000, 0), waited(300_000, 360_000), waited(421_000, 360_000)]).toEqual([
+      'roll-back a-2 b-2 c-2',
+      'wait healthy-target a-2 b-2 c-2',
+      'roll-back a-2 b-2 c-2',
+    ]);
   });
 
   test.each<readonly [string, Partial<NodeRecord>, Partial<NodeReport>]>([

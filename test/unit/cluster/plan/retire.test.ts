@@ -44,6 +44,15 @@ describe('scaling down', () => {
     expect(decided(THREE, withOpState(draining, 'd-1', { withdrawnAt: NOW - 31_000 }))).toBe('remove d-1');
   });
 
+  test('waits longer behind a load balancer that stops sending clients late', () => {
+    const draining = withNode(withdrawn(['d-1', 'e-1'], running(FIVE)), 'd-1', { target: 'unhealthy' });
+    const waited = (ms: number) => ({
+      ...withOpState(draining, 'd-1', { withdrawnAt: NOW - ms }),
+      balancerDelays: { registration: 0, withdrawal: 40_000 },
+    });
+    expect([69_000, 71_000].map((ms) => decided(THREE, waited(ms)))).toEqual(['wait drained d-1', 'remove d-1']);
+  });
+
   test('removes one at a time, and reads each removal back twice before the next', () => {
     const one = withServers(withdrawn(['d-1', 'e-1'], running(FIVE)), (servers) =>
       servers.filter(({ id }) => id !== 'd-1'),
