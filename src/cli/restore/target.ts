@@ -89,8 +89,8 @@ export function assertRebuildable(io: CommandIO, { cluster }: Target, clusterNam
 }
 
 /**
- * Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. A bucket that the
- * stack creates has a reference in its name or endpoint, and does not count: it keeps every copy for its retention by itself.
+ * Whether the restored cluster may copy its snapshots to this storage, and so delete expired ones there. The bucket that a
+ * stack creates on AWS has a reference in its name, and does not count: it keeps every copy for its retention by itself.
  */
 function mayUseAgain({ synthesized }: Target, { backups }: KitDescription): boolean {
   const { copies } = synthesized.uses;
