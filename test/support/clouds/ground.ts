@@ -85,7 +85,8 @@ export async function startGround(rig: Rig, cloud: PlayedCloud) {
       ]),
     );
     for (const [name, address] of Object.entries(names)) {
-      if (!known.has(name) && known.add(name)) writeFileSync(join(rig.dir, 'names', name), `${address} ${name}\n`);
+      const line = `${address} ${name}\n`;
+      if (!known.has(line) && known.add(line)) writeFileSync(join(rig.dir, 'names', name), line);
     }
     const rules = rulesOf(layout, rig, front.ports, healthy);
     if (rules !== written) await inside('nft', [rules]);

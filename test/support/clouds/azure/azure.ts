@@ -140,11 +140,11 @@ function keyVault(world: World, call: Call, vault: Json): Answer {
 const cardOf = (world: World, { properties }: Json): Json =>
   world.get(properties.networkProfile.networkInterfaces[0].id);
 
-/** Address of an object's private endpoint. */
+/** Address of an object's private endpoint. An older one is that of a deleted object with the same name. */
 function doorOf(world: World, { id }: Json): string | null {
   const endpoint = world
     .all('privateEndpoints')
-    .find(({ properties }) => properties.privateLinkServiceConnections[0].properties.privateLinkServiceId === id);
+    .findLast(({ properties }) => properties.privateLinkServiceConnections[0].properties.privateLinkServiceId === id);
   return endpoint ? addressOf(world.get(endpoint.properties.networkInterfaces[0].id)) : null;
 }
 
