@@ -124,8 +124,10 @@ describe.runIf(HAS_RIG && HAS_PROVIDER && HAS_VAULT_PROVIDER)('the example app',
     const review = await lab.quorate('review --stack prod-config --against HEAD --out review.json'.split(' '));
     expect(review.stdout, review.text).toContain('shop may now read shop/*, from role aws_iam_role.node.arn');
     expect(review.stdout.split('\n').filter(Boolean).length, review.stdout).toBeLessThanOrEqual(10);
-    const { text } = await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --approved review.json');
+    const diff = 'exec prod -- node bin/quorate.mjs diff prod-config'.split(' ');
+    const { text } = await world.quorate(lab, diff, { variables: { VAULT_TOKEN: token } });
     expect(text).toContain(`shop may now read shop/*, from role arn:aws:iam::${ACCOUNT}:role/shop`);
+    await quorate('exec prod -- node bin/quorate.mjs deploy prod-config --approved review.json');
     await quorate(`exec prod -- ${binary} kv put secret/shop/db password=open-sesame`);
   });
 
