@@ -129,6 +129,8 @@ function keyVault(world: World, call: Call, vault: Json): Answer {
   if (!verb) return [200, { key: { ...publicKey.export({ format: 'jwk' }), kid } }];
   if (!world.get(id).properties.keyOps.includes(`${verb.slice(1)}Key`) || call.json.alg !== 'RSA-OAEP-256')
     refuse(403, 'Forbidden', 'The operation is not permitted on this key.');
+  // An engine first tries its own seal on a snapshot that has another.
+  if (!call.json.value) refuse(400, 'BadParameter', 'The request has no value.');
   const [crypt, key] = verb === '/wrap' ? [publicEncrypt, publicKey] : [privateDecrypt, privateKey];
   const value = crypt(
     { key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' },
