@@ -89,10 +89,8 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('clients of a Network Load Balancer', DE
     expect(await deployUnderLoad('replacement', replace)).toMatchObject({ replaced: 1 });
   });
 
-  test('see failures when an instance is lost', async () => {
-    const { lab, world } = account;
-    const [lost] = (await world.instancesOf(lab.environment)).filter(({ state }) => state === 'running');
-    const lose = () => world.lose([lost?.instance ?? '']).then(() => delay(15_000));
-    expect((await withStrictClients(target, lose, 200)).failures).not.toEqual([]);
+  test('see failures when a zone is cut off', async () => {
+    const cut = () => account.world.network.cut('10.20.1', true).then(() => delay(10_000));
+    expect((await withStrictClients(target, cut, 200)).failures).not.toEqual([]);
   });
 });
