@@ -1,11 +1,13 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { Authority } from '../support/engine/authority.js';
+import { EVERYTHING } from '../support/everything.js';
 import { SERVERS } from '../support/labs/platform.js';
 import { InitStack } from '../support/mistakes/init-stack.js';
 import { Team } from '../support/platforms/hosts/team.js';
 import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
 import { HAS_RIG } from '../support/stock/rig.js';
 import { listenForWebhook } from '../support/webhook.js';
+import { protectedBackups } from './servers/backups.js';
 import { destroy, firstDeploy } from './servers/deploy.js';
 import { isolation } from './servers/isolation.js';
 import { lostServer } from './servers/losses.js';
@@ -43,16 +45,17 @@ describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a j
   firstDeploy(scenario);
   setUp(scenario);
   snapshots(scenario);
+  if (EVERYTHING) protectedBackups(scenario);
   isolation(scenario);
   // On virtual machines, `qemu-hosts` has the upgrade and the lost server, and `long/qemu/reboot` the reboot.
   if (SERVERS !== 'qemu') {
-    test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
+    if (EVERYTHING) test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
     recovery(scenario);
     pullRequests(scenario);
     upgrade(scenario);
     reboots(scenario);
-    sickServer(scenario);
-    lostServer(scenario);
+    if (EVERYTHING) sickServer(scenario);
+    if (EVERYTHING) lostServer(scenario);
   }
   destroy(scenario);
 });

@@ -9,7 +9,6 @@ const LONG = [
   'e2e/vault-upgrade',
   'e2e/nspawn',
   'e2e/adopt-in-place',
-  'e2e/served',
   'e2e/new-release',
   'e2e/mac',
   'e2e/seals',

@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import type { Review } from '../../../src/review/index.js';
 import type { Finding } from '../../../src/review/model.js';
+import { EVERYTHING } from '../../support/everything.js';
 import { PullRequests, visibleLines } from '../../support/review/pull-requests.js';
 import { NEW, OLD, type Scenario } from './scenario.js';
 
@@ -49,10 +50,12 @@ export function pullRequests(scenario: Scenario): void {
     expect(comment).toContain('acknowledgement added');
   });
 
-  test('one that removes the backup needs approval', () =>
-    reviewed('approval', 'new snapshots are lost with the nodes', STACK, /^ *backupServer: \{.*?\},$/ms, ''));
+  if (EVERYTHING)
+    test('one that removes the backup needs approval', () =>
+      reviewed('approval', 'new snapshots are lost with the nodes', STACK, /^ *backupServer: \{.*?\},$/ms, ''));
 
-  test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
+  if (EVERYTHING)
+    test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
 
   test('a patch upgrade needs approval only because no server may fail meanwhile', async () => {
     const title = `prod: openbao ${OLD} → ${NEW}, blue/green`;

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { backdate, expectReplicated, snapshotsOf } from '../../support/platforms/hosts/inventory.js';
 import { nodeOn } from '../../support/platforms/hosts/jump-host.js';
 import type { Server } from '../../support/platforms/hosts/servers.js';
-import { protectedBackups } from './backups.js';
 import type { Scenario } from './scenario.js';
 
 /** The snapshots that the rest of the scenario must not lose. */
@@ -24,6 +23,4 @@ export function snapshots(scenario: Scenario): void {
     await expectReplicated(team);
     expect((await snapshotsOf(team))[0]?.id).toBe(scenario.oldest);
   });
-
-  protectedBackups(scenario);
 }

@@ -14,7 +14,7 @@ export const USED_BY: readonly (readonly [paths: RegExp, shards: string])[] = [
   [/^(biome\.json|knip\.jsonc|\.dependency-cruiser\.cjs)$/, ''],
   [
     /^(docs\/|README\.md|action\.yml)/,
-    'administrators adoption aws-guides azure google hosts in-place manual packages parts plugins qemu-servers rehearse servers workloads',
+    'administrators adoption aws-guides azure google hosts in-place manual packages parts plugins qemu-servers rehearse servers set-up-servers workloads',
   ],
   [/^src\/(constructs|platforms)\/aws\//, 'aws machines packages parts qemu terraform'],
   [/^src\/(constructs|platforms)\/azure\//, 'azure parts terraform'],

@@ -19,6 +19,7 @@ const ALTERNATES: readonly Entry[] = [
   ['long/rehearse/rehearse-behaviour', 'openbao'],
   ['long/settings/audit', 'openbao'],
   ['long/troubles/namespaces', 'openbao', 'peers'],
+  ['long/troubles/served', 'openbao'],
 ];
 
 /** Further suites of each shard. Only Raft, seals and restores are worth a second engine. */
@@ -77,6 +78,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
   'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
   reviews: [['e2e/parts/review/offline-edits']],
+  'set-up-servers': [['e2e/servers', 'openbao']],
   trial: [['e2e/parts/sandbox/trial-unit']],
   vault: [['e2e/day-two', 'nspawn'], ['e2e/secrets'], ['integration/lab', 'nspawn'], ['integration/upgrade', 'nspawn']],
   vault2: [
@@ -89,7 +91,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
 
 /** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. The rig has none. */
 const EXCLUSIVE =
-  /^(?!long\/servers\/rig ).* qemu\b|^integration\/upgrade\b|^long\/(aws-guides\/year|aws\/zero-errors|large\/upgrade|qemu\/reboot|sick\/(faults|balancer))\b/;
+  /^(?!long\/servers\/rig ).* qemu\b|^(integration\/upgrade|e2e\/servers)\b|^long\/(aws-guides\/year|aws\/zero-errors|large\/upgrade|qemu\/reboot|sick\/(faults|balancer))\b/;
 /** Its long form runs all of `npm test`. */
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 

@@ -1,12 +1,12 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { bundle } from '../../src/custody/index.js';
-import { httpText } from '../../src/lib/index.js';
-import { stock, stockBinary, stockEnvironment } from '../support/labs/stock-client.js';
-import { HAS_VOLUMES } from '../support/troubles/host.js';
-import { Scene } from '../support/troubles/scene.js';
-import { foreignRotation, fullAuditVolume } from '../support/troubles/unserved.js';
+import { bundle } from '../../../src/custody/index.js';
+import { httpText } from '../../../src/lib/index.js';
+import { stock, stockBinary, stockEnvironment } from '../../support/labs/stock-client.js';
+import { HAS_VOLUMES } from '../../support/troubles/host.js';
+import { Scene } from '../../support/troubles/scene.js';
+import { foreignRotation, fullAuditVolume } from '../../support/troubles/unserved.js';
 
 describe('healthy means that clients are served', { timeout: 600_000 }, () => {
   let scene: Scene;
