@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 90
     # The tests install Debian's packages, and boot machines as root.
     container: &debian
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --cgroupns=host --init
       # Test machines keep their changes here. Linux refuses that on the container's own root, which is an overlay.
       volumes:
@@ -37,7 +37,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 22
+          node-version: 24
       - run: brew install opentofu
       - run: npm ci
       - run: npm run build

@@ -147,7 +147,7 @@ ${deploy ? githubDeployJob(deploy, manager, firstSteps(layout, 0)) : ''}`;
 function gitlabJobs(layout: Layout, isOptional: boolean, stage: string, deploy: Deploy | undefined): string {
   const { manager, project, packages } = layout;
   const inProject = (name: string) => JSON.stringify(join(project, name));
-  const settings = `  stage: ${JSON.stringify(stage)}\n  image: node:22\n  inherit:\n    default: [tags]`;
+  const settings = `  stage: ${JSON.stringify(stage)}\n  image: node:24\n  inherit:\n    default: [tags]`;
   const install = `    (cd ${shellWord(packages)} && ${manager.install})\n    cd ${shellWord(project)}`;
   const afterMerge = `
     base=\${base:-$CI_COMMIT_BEFORE_SHA} # after the merge
@@ -192,11 +192,11 @@ export function firstSteps({ manager: { install, setup, lockFile }, project, pac
           fetch-depth: ${depth}
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 22${setup}${cached}
+          node-version: 24${setup}${cached}
       # Without the packages' own scripts.
       - run: ${install}${packages === project ? '' : `\n        ${directory(packages)}`}
       - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
         with:
-          terraform_version: 1.11.4
+          terraform_version: 1.17.3
           terraform_wrapper: false # programs read what Terraform prints`;
 }
