@@ -3,7 +3,7 @@ const OLDEST = 20;
 
 if (Number.parseInt(process.versions.node, 10) < OLDEST) {
   process.stderr.write(
-    `QRT-NODE: Quorate needs Node.js ${OLDEST} or newer, this is ${process.versions.node}\nInstall Node.js 22 from https://nodejs.org or with your package manager.\n`,
+    `QRT-NODE: Quorate needs Node.js ${OLDEST} or newer, this is ${process.versions.node}\nInstall Node.js 24 from https://nodejs.org or with your package manager.\n`,
   );
   process.exit(1);
 }

@@ -12,7 +12,7 @@ export function obstacles(platform = process.platform, node = process.versions.n
   }
   if (Number.parseInt(node, 10) < OLDEST_NODE) {
     found.push(
-      `QRT-NODE: Node.js ${OLDEST_NODE} or newer is needed, this is ${node}\nInstall Node.js 22 or 20 from https://nodejs.org or with your package manager.`,
+      `QRT-NODE: Node.js ${OLDEST_NODE} or newer is needed, this is ${node}\nInstall Node.js 24 from https://nodejs.org or with your package manager.`,
     );
   }
   return found;

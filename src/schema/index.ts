@@ -22,6 +22,7 @@ export { stateFormat } from './migrations/resources.js';
 export { partitionOf, serviceUrl } from './partition.js';
 export * from './plugin.js';
 export * from './release-data.js';
+export * from './release-data-support.js';
 export { terraformToolOf } from './resources/provider.js';
 export * from './run-options.js';
 export * from './seal-plugin.js';

@@ -1,16 +1,16 @@
 // Which program runs a stack: Terraform or OpenTofu.
 import { deployedWith } from '../cluster/index.js';
-import { acquireOpenTofu, describeProgress, findPrograms, OPENTOFU } from '../engine/index.js';
+import { acquireOpenTofu, describeProgress, findPrograms, openTofuInUse } from '../engine/index.js';
 import { environmentOf } from '../environment/index.js';
 import { interruptible, processIO } from '../lib/index.js';
-import { plannedEnvironment, type RunOptions } from '../schema/index.js';
-import { terraformBinary } from './run.js';
+import { isSupported, plannedEnvironment, type RunOptions } from '../schema/index.js';
+import { terraformBinary, terraformVersion } from './run.js';
 
 const VARIABLE = 'TERRAFORM_BINARY_NAME';
 
 /**
  * The program for an environment: the one that the variable specifies, else the tool of its last deploy, else the first
- * of `terraform` and `tofu` on PATH. Null means Quorate's own OpenTofu.
+ * of `terraform` and `tofu` on PATH, unless upstream supports only the second. Null means Quorate's own OpenTofu.
  *
  * @param name of the environment; null for a new one
  */
@@ -18,8 +18,16 @@ export async function terraformFor(cwd: string, name: string | null, env: NodeJS
   if (env[VARIABLE]) return env[VARIABLE];
   const isOnPath = async (program: string) => (await findPrograms(program, env)).length > 0;
   const last = name === null ? undefined : await lastTool(cwd, name);
-  if (last === 'terraform' || (last === undefined && (await isOnPath('terraform')))) return 'terraform';
-  return (await isOnPath('tofu')) ? 'tofu' : null;
+  if (last === 'terraform') return 'terraform';
+  const hasTofu = await isOnPath('tofu');
+  if (last !== undefined || !(await isOnPath('terraform'))) return hasTofu ? 'tofu' : null;
+  return hasTofu && (await isOnlyTofuSupported(env)) ? 'tofu' : 'terraform';
+}
+
+async function isOnlyTofuSupported(env: NodeJS.ProcessEnv): Promise<boolean> {
+  const [terraform, tofu] = await Promise.all([terraformVersion('terraform', env), terraformVersion('tofu', env)]);
+  if (terraform === null || tofu === null) return false;
+  return isSupported('OpenTofu', tofu, Date.now()) && !isSupported('Terraform', terraform, Date.now());
 }
 
 /** The plan reports an invalid name, and a store that cannot be read. */
@@ -59,10 +67,12 @@ async function ownOpenTofu(): Promise<string> {
       signal,
       onProgress: (event) => {
         isDownloaded = true;
-        note(`opentofu@${OPENTOFU.version}: ${describeProgress(event)}`);
+        note(`opentofu: ${describeProgress(event)}`);
       },
     }),
   );
-  if (isDownloaded) note(`Quorate uses OpenTofu ${OPENTOFU.version}. For cdktf: export ${VARIABLE}=${path}`);
+  const { version, warning } = openTofuInUse();
+  if (isDownloaded) note(`Quorate uses OpenTofu ${version}. For cdktf: export ${VARIABLE}=${path}`);
+  if (warning) note(`QRT-END-OF-SUPPORT: ${warning.message}.\n${warning.fix}`);
   return path;
 }

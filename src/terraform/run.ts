@@ -198,10 +198,10 @@ type Settings = z.output<typeof settings>;
 
 const versionOutput = z.object({ terraform_version: z.string() });
 
-/** Version of the binary that stacks are deployed with, or null when it does not run. */
-export async function terraformVersion(): Promise<string | null> {
-  const env = { CHECKPOINT_DISABLE: '1' };
-  const asked = await execa(terraformBinary(), ['version', '-json'], { env, reject: false, stdin: 'ignore' });
+/** Version of a binary, by default the one that stacks are deployed with, or null when it does not run. */
+export async function terraformVersion(binary = terraformBinary(), variables = process.env): Promise<string | null> {
+  const env = { ...variables, CHECKPOINT_DISABLE: '1' };
+  const asked = await execa(binary, ['version', '-json'], { env, reject: false, stdin: 'ignore' });
   return versionOutput.safeParse(tryParseJson(asked.stdout ?? '')).data?.terraform_version ?? null;
 }
 

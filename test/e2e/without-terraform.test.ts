@@ -43,7 +43,7 @@ describe.runIf(HAS_MICROMAMBA && process.arch === 'x64')('a computer without Ter
     rmSync(scratch, { recursive: true });
   });
 
-  test('deploys a lab with its own OpenTofu, and says so once', async () => {
+  test('deploys a lab with the fallback of its own OpenTofu, and keeps warning of that', async () => {
     const quorate = async (command: string, ...more: string[]) => {
       const { exitCode, text } = await lab.quorate([command, lab.environment, ...more], { variables: bare });
       expect(exitCode, text).toBe(0);
@@ -52,7 +52,9 @@ describe.runIf(HAS_MICROMAMBA && process.arch === 'x64')('a computer without Ter
     expect(await quorate('doctor')).toContain('downloaded at first use');
     expect(await quorate('deploy', '--auto-approve')).toContain('Quorate uses OpenTofu 1.11.5.');
     expect(await lab.status()).toMatchObject({ healthy: true, voters: 1 });
-    expect(await quorate('deploy', '--auto-approve')).not.toContain('OpenTofu');
+    const again = await quorate('deploy', '--auto-approve');
+    expect(again).not.toContain('Quorate uses OpenTofu');
+    expect(again).toContain('QRT-END-OF-SUPPORT: OpenTofu 1.11.5');
   });
 
   test('the environment stays with OpenTofu after Terraform is installed', async () => {

@@ -8,7 +8,7 @@ export { PROJECT_LOCK, readProjectLock, recordInProject } from './lock/project-l
 export { notLocked } from './lock/resolve.js';
 export { knownReleaseData, releaseDataFile } from './news/cached.js';
 export { refreshReleaseData } from './news/refresh.js';
-export { acquireOpenTofu, assertOpenTofuPinned, OPENTOFU } from './opentofu.js';
+export { acquireOpenTofu, OPENTOFU, openTofuInUse } from './opentofu.js';
 export type { AcquireOptions } from './options.js';
 export { architectureOr, type EngineSystem, enginePlatform, platformFor, systemFor } from './platform.js';
 export { acquirePlugin, cachePlugin, lockedPlugin, lockPlugin } from './plugins/acquire.js';

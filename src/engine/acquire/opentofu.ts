@@ -1,9 +1,9 @@
 // Downloads, verifies and caches the OpenTofu that runs stacks on a computer without Terraform.
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { existsSync, statSync } from 'node:fs';
+import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { privateCaFix, sha256Of } from '../../lib/index.js';
-import { QuorateError } from '../../schema/index.js';
+import { describeUnsupported, QuorateError } from '../../schema/index.js';
 import { engineCacheDir } from './cache/cache-dir.js';
 import { flush } from './cache/publish.js';
 import { checksumMismatch, orDiskFull, SourceUnavailable } from './failures.js';
@@ -19,24 +19,44 @@ export interface OpenTofuRelease {
   readonly version: string;
   /** SHA-256 of the vendor's ZIP archive. */
   readonly archives: Readonly<Record<string, string>>;
-  /** conda-forge's build, and the SHA-256 of its program. */
-  readonly conda: Readonly<Record<string, { readonly build: string; readonly sha256: string }>>;
+  /** For hosts that cannot reach the vendor: the newest release of which a build of conda-forge has been verified. */
+  readonly fallback: {
+    readonly version: string;
+    /** The build, and the SHA-256 of its program. */
+    readonly conda: Readonly<Record<string, { readonly build: string; readonly sha256: string }>>;
+  };
 }
 
+/** docs/security.md has the source of the checksums. */
 export const OPENTOFU: OpenTofuRelease = {
-  version: '1.11.5',
+  version: '1.13.14',
   archives: {
-    darwin_arm64: 'ce81702643dcdea497259b4de4639d9ee73746560683b9d2b778aae8f7d62827',
-    linux_amd64: '901121681e751574d739de5208cad059eddf9bd739b575745cf9e3c961b28a13',
-    linux_arm64: '1b79f8fe3cbf7ac0540507bb6bd0ecab1675c78393bbf492867eaabb79840eec',
+    darwin_amd64: '4946a30438c9c2eddbf5beb29ed7285c57db7082ac496c1afc6d8096b82bde9d',
+    darwin_arm64: '26756ddc4f18946ec25ded7173d7c56eb338312dee5797f3f23390d559178cd3',
+    linux_amd64: '0d0db2d476be176904cb4f3052560ee9ca2c85cf6c8d707186988ffd4ef18bea',
+    linux_arm64: 'fe9bfdd04b2dc8cd54ed840f19a8fb0fdd174f7a16f174a281c03f1bfaeb23f7',
   },
-  conda: {
-    linux_amd64: { build: 'ha770c72_0', sha256: '3134ad6622c0075c5b2a85f1a329b55c843a21c7f7686b5f05aec829e8cf741a' },
+  fallback: {
+    version: '1.11.5',
+    conda: {
+      linux_amd64: { build: 'ha770c72_0', sha256: '3134ad6622c0075c5b2a85f1a329b55c843a21c7f7686b5f05aec829e8cf741a' },
+    },
   },
 };
 
+/** The release that a host uses. */
+export interface OpenTofuInUse {
+  readonly version: string;
+  /** Only for the fallback: what the user has to be told. */
+  readonly warning?: { readonly message: string; readonly fix: string };
+}
+
 const RELEASES = 'https://github.com/opentofu/opentofu/releases/download';
+const INSTALLATION = 'https://opentofu.org/docs/intro/install';
+const REACH_VENDOR = 'Check the network, HTTPS_PROXY and QUORATE_ENGINE_MIRROR';
 const PROGRAM = 'tofu';
+/** So that not every command waits for a site that it cannot reach. */
+const RETRY_AFTER_MS = 86_400_000;
 
 type Options = Pick<AcquireOptions, 'env' | 'onProgress' | 'signal'> & {
   /** For example `linux_amd64`. @default that of this host */
@@ -46,38 +66,73 @@ type Options = Pick<AcquireOptions, 'env' | 'onProgress' | 'signal'> & {
 type Source = (release: OpenTofuRelease, target: string, options: Options) => Promise<void>;
 
 /**
- * The path of OpenTofu in the cache. At first use it is downloaded from the vendor, or else from conda-forge.
+ * The path of OpenTofu in the cache. At first use it is downloaded from the vendor. If that fails, the fallback is taken
+ * from conda-forge, and the vendor is tried again after a day. Callers report the warning of {@link openTofuInUse}.
  *
  * @throws QuorateError `QRT-TERRAFORM` when no source has it, `QRT-ENGINE-CHECKSUM` or `QRT-DISK-FULL`. Nothing is kept.
  */
 export async function acquireOpenTofu(options: Options = {}, release = OPENTOFU): Promise<string> {
-  const { platform = enginePlatform() } = options;
-  const dir = join(dirname(engineCacheDir(options.env)), 'opentofu', `${release.version}-${platform}`);
-  const path = join(dir, PROGRAM);
-  if (existsSync(path)) return path;
-  if (platform === enginePlatform()) assertOpenTofuPinned(release);
+  const { pinned, fallback, failedAttempt } = pathsOf(release, options);
+  if (existsSync(pinned)) return pinned;
+  const failedAt = statSync(failedAttempt, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (existsSync(fallback) && Math.abs(Date.now() - failedAt) < RETRY_AFTER_MS) return fallback;
+
+  options.onProgress?.({ type: 'trying', source: 'vendor' });
+  const ofVendor = await install(fromVendor, release, pinned, options);
+  if (ofVendor === null) return pinned;
+  options.onProgress?.({ type: 'skipped', source: 'vendor', reason: ofVendor.message });
+  const ofConda = existsSync(fallback) ? null : await install(fromConda, release, fallback, options);
+  if (ofConda !== null) {
+    throw new QuorateError(
+      'QRT-TERRAFORM',
+      `OpenTofu ${release.version} cannot be downloaded.\nvendor: ${ofVendor.message}\nconda-forge: ${ofConda.message}`,
+      privateCaFix(ofVendor) ?? privateCaFix(ofConda) ?? `${REACH_VENDOR}, or install OpenTofu (${INSTALLATION}).`,
+    );
+  }
+  await writeFile(failedAttempt, new Date().toISOString());
+  return fallback;
+}
+
+/** The release that {@link acquireOpenTofu} has returned; before its first use, the pinned one. Needs no network. */
+export function openTofuInUse(options: Options = {}, release = OPENTOFU): OpenTofuInUse {
+  const { pinned, fallback, failedAttempt } = pathsOf(release, options);
+  if (existsSync(pinned) || !existsSync(fallback) || !existsSync(failedAttempt)) return { version: release.version };
+  const { version } = release.fallback;
+  const message = `${describeUnsupported('OpenTofu', version)}. It is used because ${release.version} could not be downloaded`;
+  const fix = `${REACH_VENDOR}. The download is tried again after a day, or once you delete ${failedAttempt}.`;
+  return { version, warning: { message, fix } };
+}
+
+function pathsOf({ version, fallback }: OpenTofuRelease, { env, platform = enginePlatform() }: Options) {
+  const dirOf = (release: string) => join(dirname(engineCacheDir(env)), 'opentofu', `${release}-${platform}`);
+  return {
+    pinned: join(dirOf(version), PROGRAM),
+    fallback: join(dirOf(fallback.version), PROGRAM),
+    failedAttempt: join(dirOf(fallback.version), `instead-of-${version}`),
+  };
+}
+
+/** Returns why the source cannot deliver, or null once the program is at `path`. */
+async function install(
+  source: Source,
+  release: OpenTofuRelease,
+  path: string,
+  options: Options,
+): Promise<SourceUnavailable | null> {
+  const dir = dirname(path);
   await mkdir(dir, { recursive: true });
   const draft = await mkdtemp(join(dir, '.draft-'));
   try {
-    await fromAnySource(release, join(draft, PROGRAM), options);
+    await source(release, join(draft, PROGRAM), options);
     await flush(join(draft, PROGRAM));
     await rename(join(draft, PROGRAM), path);
-    return path;
+    return null;
   } catch (error) {
+    if (error instanceof SourceUnavailable) return error;
     throw orDiskFull(error, dir);
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
-}
-
-/** @throws QuorateError `QRT-TERRAFORM` where no download could be verified, which is on Intel Macs */
-export function assertOpenTofuPinned({ archives, conda }: OpenTofuRelease = OPENTOFU): void {
-  if (enginePlatform() in { ...archives, ...conda }) return;
-  throw new QuorateError(
-    'QRT-TERRAFORM',
-    `neither terraform nor tofu is on PATH, and Quorate has no checksum of OpenTofu for ${enginePlatform()}`,
-    'Install one of them, for example with `brew install opentofu`.',
-  );
 }
 
 const fromVendor: Source = async ({ version, archives }, target, given) => {
@@ -90,40 +145,15 @@ const fromVendor: Source = async ({ version, archives }, target, given) => {
   await unpackProgram(archive, (name) => name === PROGRAM, target);
 };
 
-const fromConda: Source = async ({ version, conda }, target, options) => {
+const fromConda: Source = async ({ fallback: { version, conda } }, target, options) => {
   const { env = process.env, platform = enginePlatform(), onProgress, signal } = options;
+  onProgress?.({ type: 'trying', source: 'conda-forge' });
   // Its clients install packages for this host.
   const pinned = platform === enginePlatform() ? conda[platform] : undefined;
   if (!pinned) throw new SourceUnavailable('QRT-ENGINE-NOT-FOUND', `it has no known build for ${platform}`, '');
   const wanted = { name: 'opentofu', version, build: pinned.build, program: PROGRAM };
   await programFromConda({ env, onProgress, signal }, wanted, target);
   requirePinned(`opentofu@${version} from conda-forge`, pinned.sha256, await sha256Of(target));
-};
-
-const SOURCES = [
-  ['vendor', fromVendor],
-  ['conda-forge', fromConda],
-] as const;
-
-const fromAnySource: Source = async (release, target, options) => {
-  const reasons: string[] = [];
-  let fix: string | undefined;
-  for (const [source, attempt] of SOURCES) {
-    options.onProgress?.({ type: 'trying', source });
-    try {
-      return await attempt(release, target, options);
-    } catch (error) {
-      if (!(error instanceof SourceUnavailable)) throw error;
-      reasons.push(`${source}: ${error.message}`);
-      fix ??= privateCaFix(error);
-    }
-  }
-  throw new QuorateError(
-    'QRT-TERRAFORM',
-    `OpenTofu ${release.version} cannot be downloaded.\n${reasons.join('\n')}`,
-    fix ??
-      'Check the network, HTTPS_PROXY and QUORATE_ENGINE_MIRROR, or install OpenTofu (https://opentofu.org/docs/intro/install).',
-  );
 };
 
 function requirePinned(what: string, pinned: string | undefined, received: string): void {

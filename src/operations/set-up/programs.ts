@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
-import { acquireOpenTofu } from '../../engine/index.js';
+import { acquireOpenTofu, describeProgress, openTofuInUse } from '../../engine/index.js';
 import { assertBuiltFor, assetsDir, imageDir, inspectImage, runtimeFor } from '../../image/index.js';
 import { hexSha256, sha256Of } from '../../lib/index.js';
 import type { ServiceFile, SetUpContext } from '../../platforms/index.js';
@@ -25,8 +25,22 @@ export async function programFiles(context: SetUpContext, architecture: Architec
   ];
 }
 
-export async function tofuFile({ signal }: SetUpContext, architecture: Architecture): Promise<ServiceFile> {
-  return await localFile('bin/tofu', await acquireOpenTofu({ signal, platform: `linux_${architecture}` }));
+export async function tofuFile(
+  { signal, progress, warn }: SetUpContext,
+  architecture: Architecture,
+): Promise<ServiceFile> {
+  const platform = `linux_${architecture}`;
+  const path = await acquireOpenTofu({
+    signal,
+    platform,
+    onProgress: (event) => event.type === 'skipped' && progress(`opentofu: ${describeProgress(event)}`),
+  });
+  const { warning } = openTofuInUse({ platform });
+  if (warning) {
+    const kept = 'The service keeps this release until a deploy installs the service again.';
+    warn(`QRT-END-OF-SUPPORT: the service's ${warning.message}`, `${warning.fix} ${kept}`);
+  }
+  return await localFile('bin/tofu', path);
 }
 
 /** The provider is only a part of the package, so it takes the rest from the project. */

@@ -80,7 +80,8 @@ describe('a stack that cannot be deployed', () => {
     expect(exitCode).not.toBe(0);
     expect(text).toMatch(/terraform/i);
     const doctor = await lab.quorate(['doctor'], { variables });
-    expect(doctor.text).toMatch(/^ok +terraform +Quorate's own OpenTofu/m);
+    // It is a warning where the cache has only the fallback.
+    expect(doctor.text).toMatch(/^(ok +terraform +|warn +terraform +QRT-END-OF-SUPPORT: )Quorate's own OpenTofu/m);
   });
 });
 

@@ -47,13 +47,14 @@ test("a Mac's own binary is rejected for servers", async () => {
   await expect(assertBuiltFor(file, 'arm64')).rejects.toThrow('received one for macOS');
 });
 
-test('OpenTofu is downloaded and verified on Apple silicon; for Intel Macs no checksum is known', async () => {
+test('OpenTofu is downloaded and verified on Apple silicon and on Intel Macs', async () => {
   const site = await ReleaseSite.start('127.0.0.1');
   onTestFinished(() => site.stop());
-  site.files.set(`/opentofu/v${OPENTOFU.version}/tofu_${OPENTOFU.version}_darwin_arm64.zip`, Buffer.from('another'));
+  for (const platform of ['darwin_arm64', 'darwin_amd64'])
+    site.files.set(`/opentofu/v${OPENTOFU.version}/tofu_${OPENTOFU.version}_${platform}.zip`, Buffer.from('another'));
   const env = { XDG_CACHE_HOME: await temporaryDir(), QUORATE_ENGINE_MIRROR: site.url };
   onAppleSilicon();
   await expect(acquireOpenTofu({ env })).rejects.toThrow(/darwin_arm64.zip: expected sha256 [0-9a-f]{64}/);
   vi.spyOn(process, 'arch', 'get').mockReturnValue('x64');
-  await expect(acquireOpenTofu({ env })).rejects.toMatchObject({ fix: expect.stringContaining('brew install') });
+  await expect(acquireOpenTofu({ env })).rejects.toThrow(/darwin_amd64.zip: expected sha256 [0-9a-f]{64}/);
 });

@@ -1,20 +1,20 @@
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { MIRROR_FIX, obstructingFile } from '../../../../distribution/index.js';
-import { assertOpenTofuPinned, OPENTOFU } from '../../../../engine/index.js';
+import { openTofuInUse } from '../../../../engine/index.js';
 import { tryParseJson } from '../../../../lib/index.js';
-import { isBefore } from '../../../../schema/index.js';
+import { isBefore, isSupported, terraformToolOf } from '../../../../schema/index.js';
 import { terraformFor } from '../../../../terraform/choose-binary.js';
 import { OLDEST_TERRAFORM } from '../../../../terraform/run.js';
 import type { Check } from '../../check.js';
-import { ok, WORKSTATION } from '../../finding.js';
+import { type Finding, ok, WORKSTATION } from '../../finding.js';
 import { outputOf } from '../../project.js';
-import { failure, warning } from './problems.js';
+import { failure, installSupported, unsupported, warning } from './problems.js';
 
 const OLDEST = OLDEST_TERRAFORM.join('.');
 const NAMES: Readonly<Record<string, string>> = { terraform: 'Terraform', tofu: 'OpenTofu' };
 const INSTALL =
-  `Install Terraform ${OLDEST} or newer (https://developer.hashicorp.com/terraform/install), or OpenTofu ` +
+  'Install a current release of Terraform (https://developer.hashicorp.com/terraform/install), or OpenTofu ' +
   '(https://opentofu.org/docs/intro/install) and `export TERRAFORM_BINARY_NAME=tofu`.';
 
 const versionOutput = z.object({ terraform_version: z.string() });
@@ -25,10 +25,8 @@ export const terraform: Check<'project'> = {
   observes: 'project',
   async run({ project, environment, env }) {
     const program = await terraformFor(project, environment, env);
-    if (program === null) {
-      assertOpenTofuPinned();
-      return [ok(`Quorate's own OpenTofu ${OPENTOFU.version}, downloaded at first use`)];
-    }
+    const now = Date.now();
+    if (program === null) return [judgeOwnOpenTofu(env, now)];
     const output = await outputOf(program, ['version', '-json'], env);
     const version = versionOutput.safeParse(tryParseJson(output ?? '')).data?.terraform_version;
     if (version === undefined) {
@@ -36,10 +34,20 @@ export const terraform: Check<'project'> = {
       return [failure(`${program}${named} is not on PATH, or does not run`, INSTALL)];
     }
     const name = NAMES[program] ?? program;
-    if (!isBefore(version, OLDEST, 2)) return [ok(`${name} ${version}`)];
-    return [failure(`${name} ${OLDEST} or newer is needed, this is ${version}`, INSTALL)];
+    const product = terraformToolOf({ TERRAFORM_BINARY_NAME: program }) === 'opentofu' ? 'OpenTofu' : 'Terraform';
+    const fix = installSupported(product, now);
+    if (isBefore(version, OLDEST, 2)) return [failure(`${name} ${OLDEST} or newer is needed, this is ${version}`, fix)];
+    return [isSupported(product, version, now) ? ok(`${name} ${version}`) : unsupported(product, version, fix)];
   },
 };
+
+function judgeOwnOpenTofu(env: NodeJS.ProcessEnv, now: number): Finding {
+  const { version, warning: fallback } = openTofuInUse({ env });
+  if (fallback)
+    return { ...warning(`Quorate's own ${fallback.message}`, fallback.fix, WORKSTATION), code: 'QRT-END-OF-SUPPORT' };
+  if (!isSupported('OpenTofu', version, now)) return unsupported('OpenTofu', version, 'Update Quorate.');
+  return ok(`Quorate's own OpenTofu ${version}, downloaded at first use`);
+}
 
 /** The user's own Terraform configuration has to let Terraform find the provider next to the stack. */
 export const terraformConfiguration: Check<'project'> = {

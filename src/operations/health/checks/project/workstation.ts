@@ -2,10 +2,11 @@
 import { statfs } from 'node:fs/promises';
 import { enginePlatform, listEngines } from '../../../../engine/index.js';
 import { identityOf, runtimeDirectory } from '../../../../lib/index.js';
+import { isSupported } from '../../../../schema/index.js';
 import type { Check } from '../../check.js';
 import { type Finding, ok, WORKSTATION } from '../../finding.js';
 import { outputOf } from '../../project.js';
-import { failure, warning } from './problems.js';
+import { failure, installSupported, unsupported, warning } from './problems.js';
 
 /** Engines exist for this host, and its processes can be identified. */
 export const platform: Check<'project'> = {
@@ -18,23 +19,21 @@ export const platform: Check<'project'> = {
   },
 };
 
-/** Quorate runs on Node.js 20 and newer; cdktf-cli supports fewer versions. */
+/** Quorate runs on Node.js 20 and newer, also where upstream support has ended. */
 export const nodeJs: Check<'project'> = {
   name: 'node',
   observes: 'project',
-  run: () => [judgeNode(process.versions.node)],
+  run: () => [judgeNode(process.versions.node, Date.now())],
 };
 
 const OLDEST = 20;
-/** Versions of Node.js that cdktf-cli 0.21 was made for and tested with. */
-const TESTED = [20, 22];
 
-export function judgeNode(version: string): Finding {
-  const major = Number.parseInt(version, 10);
-  const fix = `Install Node.js ${TESTED.toReversed().join(' or ')}.`;
-  if (major < OLDEST) return failure(`Node.js ${OLDEST} or newer is needed, this is ${version}`, fix);
-  if (TESTED.includes(major)) return ok(`Node.js ${version}`);
-  return warning(`Node.js ${version}: cdktf-cli is tested with ${TESTED.join(' and ')} only`, fix, WORKSTATION);
+/** @param now milliseconds since 1970 */
+export function judgeNode(version: string, now: number): Finding {
+  const fix = installSupported('Node.js', now);
+  if (Number.parseInt(version, 10) < OLDEST)
+    return failure(`Node.js ${OLDEST} or newer is needed, this is ${version}`, fix);
+  return isSupported('Node.js', version, now) ? ok(`Node.js ${version}`) : unsupported('Node.js', version, fix);
 }
 
 /** Images and nodes are stored in the project's directory. */

@@ -1,8 +1,9 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { balancerAddress } from '../../../../../src/drivers/loopback.js';
+import { enginePlatform, OPENTOFU } from '../../../../../src/engine/index.js';
 import { openEnvironment } from '../../../../../src/environment/index.js';
 import type { Check } from '../../../../../src/operations/health/check.js';
 import { loadBalancer } from '../../../../../src/operations/health/checks/project/load-balancer.js';
@@ -30,7 +31,7 @@ async function computer(
     await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`);
     await chmod(join(bin, name), 0o755);
   }
-  return { project: dir, environment: null, env: { HOME: dir, ...env, PATH: bin } };
+  return { project: dir, environment: null, env: { HOME: dir, XDG_CACHE_HOME: dir, ...env, PATH: bin } };
 }
 
 async function findingOf(check: Check<'project'>, observed: ProjectObservation) {
@@ -41,14 +42,25 @@ async function findingOf(check: Check<'project'>, observed: ProjectObservation) 
 
 const version = (text: string) => `echo '{"terraform_version":"${text}"}'`;
 
+const NOW = Date.parse('2027-01-09');
+const ENDED = { severity: 'warning', code: 'QRT-END-OF-SUPPORT' };
+
 describe('node', () => {
-  test('accepts 20 and 22, which cdktf-cli is tested with', () => {
-    expect(judgeNode('20.20.2').severity).toBe('ok');
-    expect(judgeNode('22.1.0').severity).toBe('ok');
+  test.each(['22.1.0', '24.0.0', '26.10.0', '28.0.0'])('accepts %s, which upstream supports', (version) => {
+    expect(judgeNode(version, NOW).severity).toBe('ok');
   });
-  test('warns of other versions that Quorate runs on, and refuses older ones', () => {
-    expect(judgeNode('24.0.0')).toMatchObject({ severity: 'warning', fix: 'Install Node.js 22 or 20.' });
-    expect(judgeNode('18.20.0')).toMatchObject({ severity: 'error', fix: 'Install Node.js 22 or 20.' });
+  test.each(['20.20.2', '23.11.1', '25.9.0'])('warns of %s, whose support has ended', (version) => {
+    expect(judgeNode(version, NOW)).toMatchObject({ ...ENDED, fix: 'Install Node.js 26 or 24 or 22.' });
+  });
+  test('a version is accepted and recommended until its last day', () => {
+    expect(judgeNode('22.1.0', Date.parse('2027-04-30T23:59Z')).severity).toBe('ok');
+    expect(judgeNode('22.1.0', Date.parse('2027-05-01'))).toMatchObject({ ...ENDED, fix: 'Install Node.js 26 or 24.' });
+    expect(judgeNode('26.1.0', Date.parse('2030-01-01'))).toMatchObject({
+      fix: 'Install a current release of Node.js.',
+    });
+  });
+  test('refuses a version that Quorate does not run on', () => {
+    expect(judgeNode('18.20.0', NOW)).toMatchObject({ severity: 'error', fix: 'Install Node.js 26 or 24 or 22.' });
   });
 });
 
@@ -59,27 +71,56 @@ describe('platform', () => {
 });
 
 describe('terraform', () => {
+  beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: NOW }));
+  afterEach(() => void vi.useRealTimers());
+
+  test.each([
+    [{ terraform: version('1.11.4') }, 'Install Terraform 1.17 or 1.16.'],
+    [{ tofu: version('1.11.5') }, 'Install OpenTofu 1.13 or 1.12.'],
+    [{ terraform: version('1.15.5'), tofu: version('1.9.0') }, 'Install Terraform 1.17 or 1.16.'],
+  ])('warns of a version whose support has ended: %j', async (programs, fix) => {
+    expect(await findingOf(terraform, await computer(programs))).toMatchObject({ ...ENDED, fix });
+  });
+  test.each([
+    ['1.11.4', 'OpenTofu 1.13.14'],
+    ['1.17.3', 'Terraform 1.17.3'],
+  ])('of two installed tools prefers a supported one: with Terraform %s, %s', async (installed, message) => {
+    const both = await computer({ terraform: version(installed), tofu: version('1.13.14') });
+    expect(await findingOf(terraform, both)).toMatchObject({ severity: 'ok', message });
+  });
+  test("warns of Quorate's own OpenTofu once its support has ended", async () => {
+    vi.setSystemTime('2040-01-01');
+    expect(await findingOf(terraform, await computer({}))).toMatchObject({ ...ENDED, fix: 'Update Quorate.' });
+  });
+  test('warns while the fallback is in use', async () => {
+    const cache = await temporaryDir();
+    const dir = join(cache, 'quorate/opentofu', `${OPENTOFU.fallback.version}-${enginePlatform()}`);
+    await mkdir(dir, { recursive: true });
+    for (const name of ['tofu', `instead-of-${OPENTOFU.version}`]) await writeFile(join(dir, name), '');
+    const finding = await findingOf(terraform, await computer({}, { XDG_CACHE_HOME: cache }));
+    expect(finding).toMatchObject({ ...ENDED, message: expect.stringContaining(OPENTOFU.fallback.version) });
+  });
   test('uses Terraform on PATH', async () => {
-    expect(await findingOf(terraform, await computer({ terraform: version('1.11.4') }))).toMatchObject({
+    expect(await findingOf(terraform, await computer({ terraform: version('1.17.3') }))).toMatchObject({
       severity: 'ok',
-      message: 'Terraform 1.11.4',
+      message: 'Terraform 1.17.3',
     });
   });
   test('uses OpenTofu if it is the only one on PATH, or if the variable specifies it', async () => {
-    const tofu = { tofu: version('1.9.0') };
-    const both = await computer({ ...tofu, terraform: version('1.11.4') }, { TERRAFORM_BINARY_NAME: 'tofu' });
+    const tofu = { tofu: version('1.13.14') };
+    const both = await computer({ ...tofu, terraform: version('1.17.3') }, { TERRAFORM_BINARY_NAME: 'tofu' });
     for (const observed of [await computer(tofu), both])
-      expect(await findingOf(terraform, observed)).toMatchObject({ severity: 'ok', message: 'OpenTofu 1.9.0' });
+      expect(await findingOf(terraform, observed)).toMatchObject({ severity: 'ok', message: 'OpenTofu 1.13.14' });
   });
   test('needs neither', async () => {
     const finding = await findingOf(terraform, await computer({}));
     expect(finding).toMatchObject({ severity: 'ok', message: expect.stringContaining('downloaded at first use') });
   });
   test.each([
-    ['opentofu', { terraform: version('1.11.4'), tofu: version('1.9.0') }, 'ok', 'OpenTofu 1.9.0'],
-    ['opentofu', { terraform: version('1.11.4') }, 'ok', "Quorate's own OpenTofu"],
-    ['terraform', { tofu: version('1.9.0') }, 'error', 'terraform is not on PATH'],
-    [undefined, { tofu: version('1.9.0') }, 'error', 'terraform is not on PATH'],
+    ['opentofu', { terraform: version('1.17.3'), tofu: version('1.13.14') }, 'ok', 'OpenTofu 1.13.14'],
+    ['opentofu', { terraform: version('1.17.3') }, 'ok', "Quorate's own OpenTofu"],
+    ['terraform', { tofu: version('1.13.14') }, 'error', 'terraform is not on PATH'],
+    [undefined, { tofu: version('1.13.14') }, 'error', 'terraform is not on PATH'],
   ])('stays with the tool of the last deploy: %s with %j', async (tool, programs, severity, words) => {
     const observed = { ...(await computer(programs)), environment: 'prod' };
     await openEnvironment(observed.project, 'prod').store.put('cluster/spec', encodeJson({ tool }));
