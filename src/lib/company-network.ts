@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { hasCode } from '../protocol/index.js';
-import { httpRequest } from './http.js';
+import { httpRequest, stillConnecting } from './http.js';
 import { bypassesProxy, proxyUrl, throughProxy } from './proxy-agent.js';
 
 const CONNECT_MS = 10_000;
@@ -69,7 +69,7 @@ async function send(url: URL, request: SiteRequest): Promise<IncomingMessage> {
       return await httpRequest({ ...options, defaultPort: 80, createConnection: () => tunnel });
     }
     // Node.js starts TLS on the `socket` that it is given.
-    return await httpRequest({ ...options, agent: false, ...(tunnel && { socket: tunnel }) });
+    return await httpRequest({ ...options, agent: false, ...(tunnel && { socket: stillConnecting(tunnel) }) });
   } catch (error) {
     // A name with several addresses fails with one error for each, and no message.
     throw error instanceof AggregateError ? error.errors[0] : error;

@@ -1,6 +1,7 @@
 // The HTTP client of all our programs. It is Node's own: with undici, an agent needed 11 MB more memory.
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request as tlsRequest } from 'node:https';
+import { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { urlToHttpOptions } from 'node:url';
@@ -57,6 +58,21 @@ export function httpRequest(request: HttpRequest): Promise<IncomingMessage> {
 export async function httpText(request: HttpRequest) {
   const response = await httpRequest(request);
   return { status: response.statusCode ?? 0, headers: response.headers, text: await text(response) };
+}
+
+/**
+ * Delays the TLS handshake on a connected socket until the request has that socket. Call it directly before TLS starts.
+ *
+ * A request takes its socket a tick later, and Node.js 24.24 then fails it with "socket hang up" if there is anything to
+ * read (`hasPendingRead` in `_http_client`). A nearby server may have answered the handshake by then.
+ */
+export function stillConnecting(stream: Duplex): Duplex {
+  if (!(stream instanceof Socket) || stream.connecting || stream.destroyed) return stream;
+  setImmediate(() => {
+    Object.assign(stream, { connecting: false });
+    if (!stream.destroyed) stream.emit('connect');
+  });
+  return Object.assign(stream, { connecting: true });
 }
 
 /** Opens a tunnel with `CONNECT`. @param refused creates the error for any status but 200 */

@@ -3,7 +3,7 @@ import { isIP, isIPv4 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { isWithin } from '../protocol/index.js';
-import { httpTunnel } from './http.js';
+import { httpTunnel, stillConnecting } from './http.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 type Created = (error: Error | null, stream: Duplex) => void;
@@ -83,7 +83,7 @@ class ProxyAgent extends Agent {
     const proxy = proxyFor(host, this.env);
     if (proxy === undefined) return super.createConnection(options, created);
     throughProxy(proxy, host, port, { timeout: PROXY_ANSWER_MS }).then(
-      (socket) => created?.(null, connect({ ...options, socket, servername: options.servername || host })),
+      (socket) => created?.(null, connect({ ...options, host, socket: stillConnecting(socket) })),
       (error: Error) => created?.(error, undefined as never),
     );
     return undefined;

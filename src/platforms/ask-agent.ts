@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { checkServerIdentity, connect, type TLSSocket } from 'node:tls';
 import { type AgentChannel, AgentClient } from '../channel/index.js';
 import { readSpec } from '../cluster/index.js';
-import { httpRequest, type WaitOptions, waitUntil } from '../lib/index.js';
+import { httpRequest, stillConnecting, type WaitOptions, waitUntil } from '../lib/index.js';
 import { BALANCER_HEADER, hasCode, listenerOf, reasonOf, type StatusReport } from '../schema/index.js';
 import type { EnvironmentStore } from '../state/index.js';
 
@@ -58,7 +58,9 @@ export async function healthAt(
     const signal = AbortSignal.timeout(deadlineMs);
     const socket = await dial?.(to);
     const tls = { rejectUnauthorized: false };
-    const way = socket ? { createConnection: () => connect({ ...tls, socket }) } : { ...tls, agent: false };
+    const way = socket
+      ? { createConnection: () => connect({ ...tls, socket: stillConnecting(socket) }) }
+      : { ...tls, agent: false };
     return await httpRequest({ protocol: 'https:', ...to, path: '/ready', ...way, signal });
   };
   const answer = await ask().catch(() => null);

@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext } from 'node:tls';
-import { httpText } from '../../lib/http.js';
+import { httpText, stillConnecting } from '../../lib/http.js';
 import type { EngineAnswer } from './answer.js';
 import type { Dial, EngineTls } from './options.js';
 
@@ -116,7 +116,7 @@ export function agentOf(tls: EngineTls, dial: Dial | undefined, options: AgentOp
     if (dial === undefined) return connect(secured());
     // The code that waits for the connection also handles errors of its TLS handshake.
     dial().then(
-      (socket) => tell?.(null, connect({ ...secured(), socket: openUntilRead(socket) })),
+      (socket) => tell?.(null, connect({ ...secured(), socket: stillConnecting(openUntilRead(socket)) })),
       (error: Error) => tell?.(error, undefined as never),
     );
     return undefined;
