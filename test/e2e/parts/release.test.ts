@@ -2,6 +2,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { reviewWorkflow } from '../../../src/cli/init/review-workflow.js';
 import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
 import { cacheDirectory } from '../../../src/lib/index.js';
@@ -45,4 +46,12 @@ describe.runIf(process.env['CI'] || existsSync(ACTIONLINT))('the linters accept'
 test('a release stops at a tag that is not the version', async () => {
   const refused = await run('bash', ['scripts/release.sh', 'v0.0.1', 'https://example.com/a', await temporaryDir()]);
   expect(refused).toMatchObject({ all: expect.stringContaining('the tag is v0.0.1'), exitCode: 1 });
+});
+
+test('a release stops before it packs anything if the support of a pin has ended', async () => {
+  const out = await temporaryDir();
+  const args = [`v${packageJson.version}`, 'https://example.com/a', out, '2040-01-01'];
+  const refused = await run('bash', ['scripts/release.sh', ...args]);
+  expect(refused).toMatchObject({ all: expect.stringMatching(/^OPENTOFU: .* is not supported after/m), exitCode: 1 });
+  expect(readdirSync(out)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
+import { SUPPORT_AS_OF } from '../../../src/schema/index.js';
 import { blocksOf } from '../../support/manual/pages.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { Workstation } from '../../support/package/workstation.js';
@@ -51,7 +52,7 @@ describe.runIf(HAS_RIG)("the README's blocks, at the last commit", { timeout: 2_
   });
 
   test('the release script tests an archive with the URL of its repository, and only files for users', async () => {
-    const release = `bash scripts/release.sh v${packageJson.version} https://example.com/a/b ../release`;
+    const release = `bash scripts/release.sh v${packageJson.version} https://example.com/a/b ../release ${SUPPORT_AS_OF}`;
     expect(await user.type(release, 'clone')).toMatch(/PASSED$/);
     expect(await user.type(`tar -xOf ${ARCHIVE} package/package.json`, 'release')).toContain(
       'git+https://example.com/a/b.git',
