@@ -51,6 +51,8 @@ export interface AgentHome {
     readonly clientCa: string;
     /** CAs of an existing transit server. */
     readonly sealCa: string;
+    /** The stack's `caCertificates`. */
+    readonly companyCa: string;
     /** Private key and certificate of the stack's own names, in one file. */
     readonly names: string;
     /** The self-signed key pair that is the only one accepted by the closed listener. */
@@ -91,6 +93,7 @@ export function agentHome(root: string): AgentHome {
       serverCa: join(root, 'tls', 'server-ca.pem'),
       clientCa: join(root, 'tls', 'client-ca.pem'),
       sealCa: join(root, 'tls', 'seal-ca.pem'),
+      companyCa: join(root, 'tls', 'company-ca.pem'),
       names: join(root, 'tls', 'names.pem'),
       doorKey: join(root, 'tls', 'door.key'),
       doorCertificate: join(root, 'tls', 'door.crt'),
@@ -126,6 +129,7 @@ export function machineHome({ home: root, identity }: MachineLayout = MACHINE_LA
       serverCa: shared('server-ca.pem'),
       clientCa: shared('client-ca.pem'),
       sealCa: shared('seal-ca.pem'),
+      companyCa: shared('company-ca.pem'),
       names: shared('names.pem'),
       doorKey: join(root, 'config', 'door.key'),
       doorCertificate: shared('door.crt'),

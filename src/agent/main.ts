@@ -27,6 +27,7 @@ import { keepFollowingPair } from './certificate/server-pair.js';
 import { cloudOf, giveEngineItsTokens } from './cloud.js';
 import { bootOnceWritable } from './commands/lifecycle.js';
 import { removeLeftoverTrial, trialSocket } from './commands/trial.js';
+import { engineVariables, useCompanyNetwork } from './company-network.js';
 import { keepTryingDisk } from './disk/disk-watch.js';
 import { ChildSupervisor } from './engine/child-supervisor.js';
 import { OwnEngine } from './engine/own-engine.js';
@@ -51,7 +52,6 @@ import { keepKeys, PeerPorts } from './peers/keep-keys.js';
 import { ProcessMemory, RamfsMemory } from './peers/key-memory.js';
 import { answerAdmitCommand } from './prepare/networks.js';
 import { awaitKey, prepareMachine } from './prepare/prepare.js';
-import { proxyVariables, useProxy } from './proxy.js';
 import { GivenShares } from './seal/given-shares.js';
 import { renewMinter, unsealServer } from './seal/transit.js';
 import { keepCopying } from './snapshots/keep-copying.js';
@@ -96,7 +96,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
     ? new HeldKeys(home, new RamfsMemory(layout.keys), { ...transit, host: '127.0.0.1' })
     : new HeldKeys(home, new ProcessMemory(), transit);
   const signature = () => signatureOf(inForce(memory.get()), { home, peerKeys });
-  const variables = () => proxyVariables(memory.get().configuration, identity);
+  const variables = () => engineVariables({ memory, identity, home });
   const node: Node = {
     home,
     identity,
@@ -122,7 +122,7 @@ async function main({ home, layout }: AgentRuntime): Promise<void> {
     shares: new GivenShares(),
     peerKeys,
   };
-  useProxy(node);
+  useCompanyNetwork(node);
   ensureKeys(home, identity.machine_id);
   ensureOperators(home, identity);
   await followAdmission(node);

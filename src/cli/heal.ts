@@ -18,6 +18,7 @@ import { Routine } from '../operations/routine/routine.js';
 import { urlFiles } from '../operations/set-up/service.js';
 import { readStatus } from '../operations/status/status.js';
 import { QuorateError } from '../schema/index.js';
+import { withoutStackNetwork } from '../terraform/stack-network.js';
 import { EXIT, environmentCommand, numberOf, runCommand, withExitCodes } from './exit.js';
 
 const MINUTE_MS = 60_000;
@@ -167,8 +168,8 @@ async function check({ note }: CommandIO, environment: Environment, webhook: Web
 }
 
 function fixOf(failure: string): string {
-  if (failure !== UNKNOWN_CA) return 'Check its URL and its format.';
-  return "Add that CA to the operations host's trust store, and deploy again. For a service that you install by hand, set NODE_EXTRA_CA_CERTS to a PEM file with it.";
+  if (failure !== UNKNOWN_CA) return "Check its URL and its format, and the cluster's `proxy`.";
+  return "Add that CA's certificate to the cluster's `caCertificates`, and deploy again. For a service that you install by hand, you can also set NODE_EXTRA_CA_CERTS to a PEM file with it.";
 }
 
 /** Writes the service; to start it is left to a person, who sees the file first. */
@@ -180,7 +181,9 @@ async function install(
 ): Promise<number> {
   const { patience, most, window, webhookFile, webhookFormat, heartbeatFile } = options;
   const [dir, script] = [findProjectDir(cwd), process.argv[1] ?? ''];
-  const authorities = env['NODE_EXTRA_CA_CERTS'] ? resolve(cwd, env['NODE_EXTRA_CA_CERTS']) : undefined;
+  // The service adds the stack's CAs itself, whenever it starts.
+  const own = withoutStackNetwork(env)['NODE_EXTRA_CA_CERTS'];
+  const authorities = own ? resolve(cwd, own) : undefined;
   const service = serviceOf({
     environment: name,
     dir,
@@ -213,11 +216,15 @@ async function install(
         : `warning: the webhook did not accept a test message (${failure}). ${fixOf(failure)}`,
     );
   }
+  if (service.omitsProxy)
+    note(
+      'warning: HTTPS_PROXY has a login, and was left out. Give it to the service with EnvironmentFile= in a drop-in.',
+    );
   const before = writeService(service);
   if (before !== null) note(`the previous file is now ${before}`);
   note(
     [
-      `${service.file} was written. It inherits only PATH and NODE_EXTRA_CA_CERTS from your shell. Start it:`,
+      `${service.file} was written. It inherits only PATH, HTTPS_PROXY, NO_PROXY and NODE_EXTRA_CA_CERTS from your shell. Start it:`,
       ...service.start,
     ].join('\n  '),
   );

@@ -255,10 +255,17 @@ export async function wholeProgram(io: CommandIO = processIO): Promise<Command> 
 
 async function loaded({ group, summary, load }: (typeof COMMANDS)[number], io: CommandIO): Promise<Command> {
   const command = await load(io);
+  // The stack under review may be a stranger's, and the review has a token of the code host.
+  if (command.name() !== 'review') command.hook('preAction', (_, action) => useNetwork(action, io));
   return command
     .summary(summary)
     .description(command.description() || summary)
     .helpGroup(group);
+}
+
+async function useNetwork({ registeredArguments, processedArgs }: Command, { cwd }: CommandIO): Promise<void> {
+  const name: unknown = processedArgs[registeredArguments.findIndex((one) => one.name() === 'environment')];
+  if (typeof name === 'string') await (await import('./network.js')).useNetworkOf(cwd, name);
 }
 
 function programOf(commands: readonly Command[]): Command {

@@ -30,6 +30,7 @@ export interface ClusterResource extends TerraformResource {
   readonly snapshots: IResolvable;
   readonly audit: IResolvable;
   readonly proxy: IResolvable;
+  readonly caCertificates: string;
   readonly autopilot: IResolvable;
   readonly policies: IResolvable;
   readonly authMethods: IResolvable;

@@ -2,13 +2,13 @@ import type { Audit } from './audit.js';
 import type { AuthMethodProps } from './auth-method.js';
 import type { AutopilotProps } from './autopilot.js';
 import type { Certificate } from './certificate.js';
+import type { ProxyProps } from './company-network.js';
 import type { Custody } from './custody.js';
 import type { Engine } from './engine.js';
 import type { FollowersProps } from './followers.js';
 import type { RolloutHookProps } from './hook.js';
 import type { MachineImageProps } from './image.js';
 import type { Platform } from './platform.js';
-import type { ProxyProps } from './proxy.js';
 import type { Seal } from './seal.js';
 import type { Snapshots } from './snapshots.js';
 
@@ -100,10 +100,18 @@ export interface HaClusterProps {
    */
   readonly audit?: Audit;
   /**
-   * Proxy for the nodes' outbound connections. A change restarts the nodes, one at a time.
-   * @default none: nodes reach everything directly
+   * Proxy for outbound HTTPS of the nodes, the service, and commands for this environment. A change restarts the
+   * nodes, one at a time.
+   * @default none: everything is reached directly
    */
   readonly proxy?: ProxyProps;
+  /**
+   * Private CAs that the nodes, the service, and commands for this environment trust in outbound connections, in
+   * addition to the public and system CAs. PEM text of up to 12,000 characters: `readFileSync('ca.pem', 'utf8')`. A
+   * change restarts the nodes, one at a time.
+   * @default none
+   */
+  readonly caCertificates?: string;
   /**
    * Autopilot settings of the engine while no deploy runs.
    * @default the defaults of `AutopilotProps`

@@ -17,6 +17,7 @@ import { autopilotOf } from './autopilot.js';
 import type { AwsResources, Connections } from './aws/handles.js';
 import type { AzureResources, GoogleResources } from './cloud/handles.js';
 import type { ClusterResource } from './cluster-resource.js';
+import { networkOf } from './company-network.js';
 import { engineOptionsOf } from './engine-options.js';
 import { nonVoterZonesOf } from './followers.js';
 import type { HaClusterProps } from './ha-cluster-props.js';
@@ -35,7 +36,6 @@ import type { Platform } from './platform.js';
 import { catalogueOf } from './plugins.js';
 import { policiesOf } from './policies.js';
 import { QuorateProvider } from './provider/index.js';
-import { proxyOf } from './proxy.js';
 import { environmentOf, RehearsalPlatform, RehearsalState } from './rehearsal.js';
 import { resolveReleases } from './releases.js';
 import { keepRenamedState, originalName } from './renamed.js';
@@ -136,6 +136,7 @@ export class HaCluster extends Construct {
     if (certificate?.source && names.length === 0) {
       throw new Error("A certificate needs names: expected for example names: ['vault.example.com'], received none");
     }
+    const network = networkOf(props);
     const placement = platform.place(this, {
       environment,
       clusterName: id,
@@ -150,6 +151,7 @@ export class HaCluster extends Construct {
       seal: props.seal,
       snapshots,
       audit: props.audit,
+      network,
       deletionProtection: props.deletionProtection ?? true,
     });
     reachOtherRegions(props, placement.egress);
@@ -199,7 +201,7 @@ export class HaCluster extends Construct {
           ...(audit.full === 'refuse' && { whenFull: audit.full }),
         },
       }),
-      ...(props.proxy && { proxy: proxyOf(props.proxy) }),
+      ...network,
       ...(props.autopilot && { autopilot: autopilotOf(props.autopilot) }),
       ...(props.policies && { policies: policiesOf(props.policies) }),
       ...(props.authMethods && { authMethods: authMethodsOf(props.authMethods) }),

@@ -32,6 +32,7 @@ export type { AzurePlatformProps } from './azure/props.js';
 export { Certificate, type CertificateProps, type ProxyCertificateProps } from './certificate.js';
 export type { AzureResources, GoogleResources } from './cloud/handles.js';
 export type { CloudPlatformProps } from './cloud/props.js';
+export type { ProxyProps } from './company-network.js';
 export { storeStateWith } from './configuration-state.js';
 export { Custody, type PgpCustodyProps, type ShareProps } from './custody.js';
 export { Engine, type EngineFileProps } from './engine.js';
@@ -93,7 +94,6 @@ export type { ObjectStorageProps, RemoteFolderProps } from './object-storage.js'
 export { Platform } from './platform.js';
 export type { PluginProps, ReleasedPluginProps, SealPluginProps } from './plugins.js';
 export { QuorateProvider, type QuorateProviderProps } from './provider/index.js';
-export type { ProxyProps } from './proxy.js';
 export {
   type AwsKmsProps,
   type AzureKeyVaultProps,

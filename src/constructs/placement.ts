@@ -5,6 +5,7 @@ import type { Audit } from './audit.js';
 import type { AwsResources, Connections } from './aws/handles.js';
 import type { Certificate } from './certificate.js';
 import type { AzureResources, GoogleResources } from './cloud/handles.js';
+import type { NetworkAttributes } from './company-network.js';
 import type { Custody } from './custody.js';
 import type { QuorateCluster, QuorateImage } from './l1/index.js';
 import type { SnapshotStorage } from './object-storage.js';
@@ -59,6 +60,8 @@ export interface PlacementRequest {
   readonly snapshots: Snapshots | undefined;
   /** Where the stack ships audit logs. @default where the platform does */
   readonly audit?: Audit | undefined;
+  /** The company's proxy and CAs. @default none */
+  readonly network?: NetworkAttributes;
   /** Whether Terraform must refuse to destroy the cluster's data and the keys that open it. */
   readonly deletionProtection: boolean;
 }

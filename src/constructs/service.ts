@@ -37,7 +37,7 @@ type MachineAttributes = Pick<
  */
 export function declareService(
   scope: Construct,
-  { environment, image, seal, certificate, snapshots }: PlacementRequest,
+  { environment, image, seal, certificate, snapshots, network }: PlacementRequest,
   props: ServiceProps,
   machine: MachineAttributes,
   storage: SnapshotStorage | null,
@@ -58,6 +58,7 @@ export function declareService(
   const service = new QuorateService(scope, 'service', {
     environment,
     ...machine,
+    ...network,
     image: image.digest,
     bake: machine.ec2 ? null : '${jsonencode(quorate_image.image)}',
     copies: location?.filter(Boolean).join(' ') ?? null,

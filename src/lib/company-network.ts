@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { hasCode } from '../protocol/index.js';
 import { httpRequest, stillConnecting } from './http.js';
 import { bypassesProxy, proxyUrl, throughProxy } from './proxy-agent.js';
+import { outboundTrust } from './trusted-cas.js';
 
 const CONNECT_MS = 10_000;
 const SILENCE_MS = 30_000;
@@ -20,7 +21,7 @@ const UNKNOWN_CA = [
 /** The fix if the error, or one of its causes, is a certificate of an untrusted CA. */
 export function privateCaFix(error: unknown): string | undefined {
   if (!hasCode(error, ...UNKNOWN_CA)) return error instanceof Error ? privateCaFix(error.cause) : undefined;
-  return "Node.js does not trust the CA of that certificate, and does not read the system's trust store. If the server or your proxy uses a private CA, set NODE_EXTRA_CA_CERTS to a PEM file with the CA's certificate.";
+  return "Node.js does not trust the CA of that certificate, and does not read the system's trust store. If the server or your proxy uses a private CA, add its certificate to the cluster's `caCertificates`, or set NODE_EXTRA_CA_CERTS to a PEM file with it.";
 }
 
 /** The proxies as URLs, and their exceptions; empty if not set. @throws Error for an invalid proxy */
@@ -69,7 +70,8 @@ async function send(url: URL, request: SiteRequest): Promise<IncomingMessage> {
       return await httpRequest({ ...options, defaultPort: 80, createConnection: () => tunnel });
     }
     // Node.js starts TLS on the `socket` that it is given.
-    return await httpRequest({ ...options, agent: false, ...(tunnel && { socket: stillConnecting(tunnel) }) });
+    const tls = { ...outboundTrust(), ...(tunnel && { socket: stillConnecting(tunnel) }) };
+    return await httpRequest({ ...options, agent: false, ...tls });
   } catch (error) {
     // A name with several addresses fails with one error for each, and no message.
     throw error instanceof AggregateError ? error.errors[0] : error;

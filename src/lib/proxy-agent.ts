@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { isWithin } from '../protocol/index.js';
 import { httpTunnel, stillConnecting } from './http.js';
+import { addedCas, outboundTrust } from './trusted-cas.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 type Created = (error: Error | null, stream: Duplex) => void;
@@ -13,11 +14,11 @@ const SOCKETS = 50;
 const PROXY_ANSWER_MS = 30_000;
 
 /**
- * An agent that connects through the proxy in `HTTPS_PROXY`, except to hosts in `NO_PROXY`; undefined when there is no
- * proxy. Node.js reads these variables itself only from version 24 on, and only for its own clients.
+ * An agent that connects through the proxy in `HTTPS_PROXY`, except to hosts in `NO_PROXY`, and trusts the stack's CAs;
+ * undefined with neither. Node.js reads these variables itself only from version 24 on, and only for its own clients.
  */
 export function proxyAgent(env: Variables = process.env): Agent | undefined {
-  return env['https_proxy'] || env['HTTPS_PROXY'] ? new ProxyAgent({ ...env }) : undefined;
+  return env['https_proxy'] || env['HTTPS_PROXY'] || addedCas() ? new ProxyAgent({ ...env }) : undefined;
 }
 
 /** The proxy for TLS connections to this host; undefined for a direct connection. */
@@ -44,7 +45,7 @@ export function throughProxy(
   const { protocol, username, password } = proxy;
   const hostname = proxy.hostname.replace(/^\[|\]$/g, '');
   // Node.js would otherwise verify the proxy's certificate against the `Host` header, which names the destination.
-  const tls = protocol === 'https:' && { protocol, servername: isIP(hostname) ? '' : hostname };
+  const tls = protocol === 'https:' && { protocol, servername: isIP(hostname) ? '' : hostname, ...outboundTrust() };
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
   const path = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
   const headers = { host: path, ...(username && { 'proxy-authorization': `Basic ${login}` }) };
@@ -78,7 +79,8 @@ class ProxyAgent extends Agent {
     super({ keepAlive: true, maxSockets: SOCKETS } satisfies AgentOptions);
   }
 
-  override createConnection(options: ConnectionOptions, created?: Created): Duplex | null | undefined {
+  override createConnection(given: ConnectionOptions, created?: Created): Duplex | null | undefined {
+    const options = { ...(given.ca === undefined && outboundTrust()), ...given };
     const { host = 'localhost', port = 443 } = options;
     const proxy = proxyFor(host, this.env);
     if (proxy === undefined) return super.createConnection(options, created);

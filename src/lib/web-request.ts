@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { httpRequest } from './http.js';
 import { tryParseJson } from './json.js';
 import { proxyAgent } from './proxy-agent.js';
+import { addedCas } from './trusted-cas.js';
 
 /** How long a connection may go without a byte in either direction. */
 const SILENCE_MS = 60_000;
@@ -111,9 +112,10 @@ function send(url: URL, { method = 'GET', headers, body }: WebRequest, signal?: 
 
 let kept: { readonly of: string; readonly agent: Agent | undefined } | undefined;
 
-/** A node learns its proxy after it has started. */
+/** A node learns its proxy and CAs after it has started. */
 function keptProxyAgent(): Agent | undefined {
-  const of = ['https_proxy', 'HTTPS_PROXY', 'no_proxy', 'NO_PROXY'].map((name) => process.env[name]).join(' ');
+  const variables = ['https_proxy', 'HTTPS_PROXY', 'no_proxy', 'NO_PROXY'].map((name) => process.env[name]);
+  const of = [...variables, addedCas()].join(' ');
   if (kept?.of !== of) kept = { of, agent: proxyAgent() };
   return kept.agent;
 }

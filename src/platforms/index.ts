@@ -29,4 +29,4 @@ export type {
 export { backupSiteIn, hasServiceIn, hostsIn, outsideHostsIn, serversIn, serviceIn, siteIn } from './declared.js';
 export { hasRecordOf, MachineRegistry } from './machine-registry.js';
 export type * from './platform.js';
-export { serviceUnit } from './service-unit.js';
+export { SERVICE_TMPDIR, serviceUnit } from './service-unit.js';

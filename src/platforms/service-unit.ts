@@ -1,5 +1,8 @@
 // The systemd unit of the service, wherever it is installed.
 
+/** A drill unpacks a snapshot there. On Debian 13, `/tmp` is memory. */
+export const SERVICE_TMPDIR = '/var/tmp';
+
 /** Where and as whom the service runs. */
 export interface ServiceSettings {
   /** The account of a system service; undefined for a user service. */

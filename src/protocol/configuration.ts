@@ -1,15 +1,9 @@
 import * as z from 'zod';
 import { auditShipping } from './audit.js';
+import { caCertificates, outwardProxy } from './company-network.js';
 import { engineRelease } from './names.js';
 import { sealConfiguration, sealKey, withoutWrapping } from './seals.js';
 import { snapshotSchedule } from './snapshots.js';
-
-/** A proxy through which nodes reach what is outside of their cluster. It has no login, so nothing in it is secret. */
-export const outwardProxy = z.object({
-  url: z.string().regex(/^https?:\/\/[\w.-]+(:\d{1,5})?\/?$/, 'expected http://host:port, without a login'),
-  /** Names, domains and networks that are reached directly, as `NO_PROXY` has them. */
-  except: z.array(z.string().regex(/^[\w.*:/-]+$/, 'expected a name, a domain such as .example.net, or a network')),
-});
 
 export const logLevel = z.enum(['trace', 'debug', 'info', 'warn', 'error']);
 export const tlsVersion = z.enum(['tls12', 'tls13']);
@@ -68,6 +62,8 @@ export const runtimeConfiguration = z.object({
   former_seal: sealConfiguration.optional(),
   /** Left out: everything is reached directly. */
   proxy: outwardProxy.optional(),
+  /** CAs that outbound connections trust in addition to the usual ones. */
+  ca_certificates: caCertificates.optional(),
   /** Whether a second listener serves clients with the certificate of the stack's own names. */
   named: z.literal(true).optional(),
   /** False: standbys forward reads to the leader. Left out: they do what their engine does by default. */

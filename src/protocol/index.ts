@@ -7,6 +7,7 @@ export * from './background.js';
 export * from './bucket-protection.js';
 export * from './certificate-chain.js';
 export * from './cloud-metrics.js';
+export * from './company-network.js';
 export * from './configuration.js';
 export * from './deploy-command.js';
 export * from './digest.js';

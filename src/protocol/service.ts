@@ -1,5 +1,6 @@
 // What a deploy leaves in a bucket for the service's machine, which installs itself (decision 088).
 import * as z from 'zod';
+import { companyNetwork } from './company-network.js';
 
 /** The service's programs, and the directory of its project. */
 export const SERVICE_HOME = '/var/lib/quorate-service';
@@ -7,7 +8,11 @@ export const SERVICE_HOME = '/var/lib/quorate-service';
 export const SERVICE_UNIT_FILE = '/etc/systemd/system/quorate-service.service';
 
 /** The user data of the service's machine. */
-export const serviceSeed = z.object({ role: z.literal('service'), region: z.string(), bucket: z.string() });
+export const serviceSeed = companyNetwork.extend({
+  role: z.literal('service'),
+  region: z.string(),
+  bucket: z.string(),
+});
 export type ServiceSeed = z.infer<typeof serviceSeed>;
 
 export const SERVICE_MANIFEST = 'service/manifest.json';

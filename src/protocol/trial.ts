@@ -5,7 +5,7 @@ import type { MachineLayout } from './machine-paths.js';
 
 /** Starts the unit in which a copy of the cluster can run. */
 export const trialRequest = z.object({
-  /** For the stack's proxy: a new machine is not configured yet. */
+  /** For the stack's proxy and CAs: a new machine is not configured yet. */
   configuration: runtimeConfiguration,
   /** The seal's key service, to which the agent relays the copy's connections. */
   key_services: z.array(z.object({ address: z.string(), port: z.number().int().min(1).max(65_535) })).max(8),

@@ -166,8 +166,9 @@ function hostsOf({ hosts }: Context['config']): ClusterSpec['hosts'] {
 function restartsFor(prior: StateOf<ClusterAttributes>, config: Context['config']): boolean | undefined {
   // The master key is replaced.
   if (prior.seal.type === 'peers' && excludesHolders({ prior, config })) return true;
-  const { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options } = config;
-  const changed = { seal, settings, proxy, names_certificate, standby_reads, max_entry_size, engine_options };
+  const { seal, settings, names_certificate, standby_reads, max_entry_size, engine_options } = config;
+  const network = { proxy: config.proxy, ca_certificates: config.ca_certificates };
+  const changed = { seal, settings, ...network, names_certificate, standby_reads, max_entry_size, engine_options };
   // Only non-voters restart for their reads, which `quorate plan` shows.
   if (!isWhollyKnown(changed) || (prior.follower_reads ?? null) !== config.follower_reads) return undefined;
   const [before, after] = [prior, { ...prior, ...changed } as ClusterSpec].map((spec) =>

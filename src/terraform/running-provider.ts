@@ -46,6 +46,13 @@ export class RunningProvider {
     await this.end();
   }
 
+  /** Changes these variables, and ends a provider that has other values. */
+  async setVariables(variables: NodeJS.ProcessEnv): Promise<void> {
+    if (Object.entries(variables).every(([name, value]) => this.env[name] === value)) return;
+    Object.assign(this.env, variables);
+    await this.end();
+  }
+
   /** Starts the provider that is in a stack's directory, unless it runs. Does nothing where there is none. */
   start(dir: string): void {
     const version = this.env[REATTACH] === undefined ? versionIn(dir) : null;

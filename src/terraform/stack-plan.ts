@@ -18,6 +18,7 @@ import { toBeReviewed } from './large-plan.js';
 import { privateDir } from './private-directory.js';
 import { assertTerraform, planningFailed, runTerraform, showPlan, terraformVersion } from './run.js';
 import { RunningProvider, wasInitialized } from './running-provider.js';
+import { networkVariables } from './stack-network.js';
 import { lockedFix, lockOfUser } from './state-lock.js';
 import { hasStacks, type SynthesisedStack, stackDir, synthesise } from './synthesis.js';
 import { keepWhole, taintedIn, wayOut } from './tainted.js';
@@ -144,6 +145,7 @@ async function planProject(name: string, options: PlanOptions, provider: Running
     if (hasCode(error, 'QRT-SYNTH')) assertTerraform(await asked, '{}');
     throw error;
   });
+  await provider.setVariables(networkVariables());
   const version = await asked;
   assertTerraform(version, readFileSync(stack.configurationFile, 'utf8'));
   await options.beforePlan?.(stack);

@@ -8,6 +8,7 @@ import { ownFrames, textOf } from '../lib/index.js';
 import { environmentName, maskShapes, QuorateError, type RunOptions, reasonOf, runVariables } from '../schema/index.js';
 import { chooseTerraform, withChosenTerraform } from './choose-binary.js';
 import { privateDir } from './private-directory.js';
+import { refreshNetwork } from './stack-network.js';
 
 /** A stack as it was just synthesized. */
 export interface SynthesisedStack {
@@ -138,7 +139,9 @@ export async function synthesise(cwd: string, name: string, options: SynthesisOp
     );
   }
   const names = [name, stackName(root, name), originalName(root, name)] as const;
-  return { ...stackOf(join(root, output), names, options.note), releases };
+  const stack = stackOf(join(root, output), names, options.note);
+  await refreshNetwork(stack.configurationFile);
+  return { ...stack, releases };
 }
 
 /**

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { hexSha256 } from '../../lib/checksum.js';
+import { outboundTrust } from '../../lib/trusted-cas.js';
 import { openBucket } from '../../object-storage/open.js';
 import type { AuditScheme, AuditShipping, IdentityDocument } from '../../protocol/index.js';
 import type { AgentHome } from '../home.js';
@@ -35,7 +36,11 @@ const TARGETS: Record<AuditScheme, (url: string, machineId: string, caFile: stri
   tcp: (url) => streamTarget(url, () => connect(serverOf(url))),
   tls: (url, _, caFile) =>
     streamTarget(url, () =>
-      connectTls({ ...serverOf(url), servername: serverOf(url).host, ...(caFile && { ca: readFileSync(caFile) }) }),
+      connectTls({
+        ...serverOf(url),
+        servername: serverOf(url).host,
+        ...(caFile ? { ca: readFileSync(caFile) } : outboundTrust()),
+      }),
     ),
 };
 

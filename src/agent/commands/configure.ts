@@ -9,9 +9,9 @@ import {
   QuorateError,
 } from '../../protocol/index.js';
 import { ensurePair } from '../certificate/server-pair.js';
+import { useCompanyNetwork } from '../company-network.js';
 import { keptOptions } from '../configuration/new-options.js';
 import { isEnrolled, mayRun, type Node, writeConfiguration } from '../node.js';
-import { useProxy } from '../proxy.js';
 import { sealKeys } from '../seal/keys.js';
 import { sealToken } from '../seal/token.js';
 import { keepStorageCredentials } from '../snapshots/copies.js';
@@ -34,11 +34,11 @@ export async function configure(node: Node, request: ConfigureRequest): Promise<
   if (request.seal_token) sealToken(node.home).write({ token: request.seal_token });
   if (request.seal_keys) sealKeys(node.home).write({ keys: request.seal_keys });
   keepCredentials(node, request);
-  keepSealAuthority(node, request);
+  keepAuthorities(node, request);
   keepStorageCredentials(node.home, request);
   const isNewCertificate = !node.identity.services?.listener && keepNamesCertificate(node, request);
   node.memory.update({ configuration: request.configuration, kept: await keptOptions(node, request.configuration) });
-  useProxy(node);
+  useCompanyNetwork(node);
   writeConfiguration(node);
   if (!hasPeerSeal(request.configuration) && node.peerKeys.state) node.peerKeys.keep(null);
   await startConfigured(node);
@@ -65,10 +65,11 @@ function keepNamesCertificate({ home }: Node, { configuration, names_certificate
   return true;
 }
 
-function keepSealAuthority({ home }: Node, { configuration: { seal, former_seal: former } }: ConfigureRequest): void {
-  const authority = [seal, former].find((one) => one?.type === 'transit')?.ca_cert;
-  if (authority) writeDurably(home.tls.sealCa, authority, home.engineReads);
-  else removeDurably(home.tls.sealCa);
+function keepAuthorities({ home }: Node, { configuration }: ConfigureRequest): void {
+  const { seal, former_seal: former, ca_certificates: company } = configuration;
+  const keep = (file: string, pem?: string) => (pem ? writeDurably(file, pem, home.engineReads) : removeDurably(file));
+  keep(home.tls.sealCa, [seal, former].find((one) => one?.type === 'transit')?.ca_cert);
+  keep(home.tls.companyCa, company);
 }
 
 /** Credentials that no seal of the configuration names any more are deleted. */

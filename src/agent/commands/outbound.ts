@@ -1,8 +1,7 @@
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { json } from 'node:stream/consumers';
 import { httpRequest } from '../../lib/http.js';
 import { proxyAgent } from '../../lib/proxy-agent.js';
+import { addedCas, systemCas } from '../../lib/trusted-cas.js';
 import {
   discoveryDocument,
   OUTBOUND_LIMIT_MS,
@@ -11,13 +10,12 @@ import {
   reasonOf,
 } from '../../protocol/index.js';
 
-/** Engines trust the system's CAs, whereas Node.js has its own list. Debian, Red Hat, SUSE. */
-const SYSTEM_CAS = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/ca-bundle.pem'];
 const MAX_BYTES = 256 * 1024;
 
 /** `POST /v1/outbound`: one GET with the engine's proxy and CAs, without credentials or redirects. */
 export async function testOutbound({ url, ca }: OutboundRequest): Promise<OutboundReply> {
-  const bundle = SYSTEM_CAS.find((file) => existsSync(file));
+  // Engines trust the system's CAs, whereas Node.js has its own list.
+  const bundle = [addedCas(), systemCas()].join('\n').trim() || undefined;
   const agent = proxyAgent();
   const signal = AbortSignal.timeout(OUTBOUND_LIMIT_MS);
   try {
@@ -25,7 +23,7 @@ export async function testOutbound({ url, ca }: OutboundRequest): Promise<Outbou
       url,
       signal,
       agent: agent ?? false,
-      ca: ca ?? (bundle && (await readFile(bundle))),
+      ca: ca ?? bundle,
     });
     const document = await json(limited(response)).catch(() => signal.throwIfAborted());
     return { status: response.statusCode ?? 0, discovery: discoveryDocument.safeParse(document).data };

@@ -5,6 +5,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { identityServer } from '../../engine/cloud-identity.js';
+import { writeDurably } from '../../lib/atomic-file.js';
 import { proxyFor, throughProxy } from '../../lib/proxy-agent.js';
 import { Serializer } from '../../lib/serialize.js';
 import { waitUntil } from '../../lib/wait-until.js';
@@ -20,13 +21,15 @@ import {
   trialSockets,
 } from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
+import { proxyVariables } from '../company-network.js';
 import { askMachine } from '../engine/root-command.js';
 import { UnitSupervisor } from '../engine/unit-supervisor.js';
 import { layoutOf } from '../home.js';
 import type { Node } from '../node.js';
-import { proxyVariables } from '../proxy.js';
 
 const START_MS = 20_000;
+/** The stack's CAs, in the directory that the unit has as `/sockets`. */
+const CAS = 'company-ca.pem';
 
 /** What the agent keeps open for the running trial. */
 interface Trial {
@@ -63,8 +66,10 @@ async function start(node: Node, request: TrialRequest): Promise<TrialReply> {
   const trial: Trial = { servers: openings.map(({ server }) => server) };
   trials.set(node, trial);
   const layout = layoutOf(identity);
+  const cas = request.configuration.ca_certificates;
   try {
     await askMachine(layout.verbs, 'start-trial');
+    if (cas) writeDurably(join(trialSockets(layout), CAS), cas, 0o644);
     for (const { socket, server } of openings) {
       const path = join(trialSockets(layout), socket);
       await once(server.listen(path), 'listening');
@@ -85,7 +90,8 @@ async function start(node: Node, request: TrialRequest): Promise<TrialReply> {
   const cleanUp = async () => (trials.get(node) === trial ? await stop(node) : undefined);
   trial.lifeline.resume().once('close', () => void changes.run(cleanUp).catch(warning(node)));
   log.info({ openings: openings.length }, 'an isolated copy of the cluster has started');
-  return { openings: openings.map(({ server, ...opening }) => opening), variables: cloud?.variables ?? {} };
+  const variables = { ...cloud?.variables, ...(cas && { SSL_CERT_FILE: `/sockets/${CAS}` }) };
+  return { openings: openings.map(({ server, ...opening }) => opening), variables };
 }
 
 /** Returns when no process and no file of a trial is left on the machine. */

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeDurably } from '../../lib/atomic-file.js';
+import { trustCas } from '../../lib/trusted-cas.js';
 import { openBucket } from '../../object-storage/open.js';
 import {
   ENGINE_VARIABLES,
@@ -15,6 +16,7 @@ import {
   SERVICE_UNIT_FILE,
   type ServiceSeed,
   serviceSeed,
+  variablesOfProxy,
 } from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
 import { balancerRules, virtualIpRules } from '../entry/packet-filter.js';
@@ -68,7 +70,9 @@ export async function identityKeptIn(
 }
 
 /** The unit comes last, because it marks the installation as complete. The packet filter stays closed. */
-async function installService({ bucket, region }: ServiceSeed): Promise<void> {
+async function installService({ bucket, region, proxy, ca_certificates }: ServiceSeed): Promise<void> {
+  if (proxy) Object.assign(process.env, variablesOfProxy(proxy));
+  trustCas(ca_certificates ?? undefined);
   const files = openBucket({ bucket, region, endpoint: null, credentials_file: null }, ATTEMPTS);
   const unit = await downloadService(files, SERVICE_HOME).finally(() => files.close());
   run('chown', ['-R', MACHINE_USERS.agent, SERVICE_HOME]);

@@ -12,10 +12,10 @@ import * as z from 'zod';
 import { hclString, pluginStanzas, sealStanza } from '../../engine/stanzas.js';
 import type { SealConfiguration } from '../../protocol/index.js';
 import { cloudOf } from '../cloud.js';
+import { engineVariables } from '../company-network.js';
 import { sealSecretsOf } from '../configuration/render.js';
 import { lastErrorLine } from '../engine/log-file.js';
 import { deliveredSecrets, type Node, slownessAt } from '../node.js';
-import { proxyVariables } from '../proxy.js';
 
 const DEADLINE_MS = 30_000;
 const LARGEST_REQUEST_BYTES = 4_096;
@@ -51,8 +51,8 @@ export async function decryptWithSeal(node: Node, seal: SealConfiguration, entri
 
 /** Returns when the engine has ended: after `done`, after the deadline, or by itself. */
 async function runEngine(node: Node, done: Promise<unknown>): Promise<void> {
-  const { home, identity, memory, binary } = node;
-  const variables = { ...proxyVariables(memory.get().configuration, identity), ...cloudOf(identity)?.variables };
+  const { home, identity, binary } = node;
+  const variables = { ...engineVariables(node), ...cloudOf(identity)?.variables };
   const shell = spawn('/bin/sh', ['-c', SCRIPT, binary], {
     cwd: home.decryption,
     env: { HOME: home.decryption, PATH: '/usr/bin:/bin', ...variables },

@@ -4,6 +4,7 @@ import { EngineClient } from '../../engine/index.js';
 import { entryOf, publishAuthorities } from '../../environment/index.js';
 import type { CommandIO } from '../../lib/index.js';
 import { CLUSTER_ID_VARIABLE, EXEC_ENVIRONMENT, STACK_UNLOCK } from '../../schema/index.js';
+import { directTo } from '../../terraform/stack-network.js';
 import type { Deployed } from '../day-two.js';
 import { clientEntry, clientVariables } from '../env.js';
 import { forwardPort } from './forward.js';
@@ -47,6 +48,7 @@ export async function withSession<T>(io: CommandIO, target: Target, use: (sessio
   const client = clientAt(forwarded ?? direct);
   const env = {
     ...without(withoutTokens(io.env), OF_OTHER_CLUSTERS),
+    ...directTo(direct.address),
     VAULT_TOKEN: NO_TOKEN,
     // Either client may be run, and that of OpenBao prefers its own variables: so both kinds are set.
     ...clientVariables('openbao', forwarded ?? direct, caFile),

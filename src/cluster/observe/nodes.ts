@@ -99,7 +99,7 @@ function configurationState(
 ): ConfigurationState {
   if (configuration.digest === null) return 'none';
   if (!desired) return 'current';
-  const { recovery_records: _, ...ofPreviousRelease } = wanted;
+  const { recovery_records: _, ca_certificates: __, ...ofPreviousRelease } = wanted;
   const known = configuration.format === PROTOCOL_VERSION ? wanted : ofPreviousRelease;
   if (configuration.digest !== digestOf(known)) return 'outdated';
   return configuration.restart_needed ? 'restart' : 'current';

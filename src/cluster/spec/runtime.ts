@@ -27,6 +27,7 @@ export function runtimeConfigurationOf(spec: ClusterSpec): RuntimeConfiguration 
     seal: sealOf(spec.seal),
     ...(spec.former_seal && { former_seal: sealOf(spec.former_seal) }),
     ...(spec.proxy && { proxy: spec.proxy }),
+    ...(spec.ca_certificates && { ca_certificates: spec.ca_certificates }),
     ...(spec.names_certificate && { named: true }),
     ...(isReadByLeader(spec) && { standby_reads: false }),
     ...(max_entry_size !== null && { max_entry_size }),

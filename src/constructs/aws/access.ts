@@ -1,3 +1,4 @@
+import { isIPv4 } from 'node:net';
 import { SecurityGroup } from '@cdktf/provider-aws/lib/security-group/index.js';
 import { VpcSecurityGroupEgressRule } from '@cdktf/provider-aws/lib/vpc-security-group-egress-rule/index.js';
 import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-security-group-ingress-rule/index.js';
@@ -129,14 +130,22 @@ export class Access {
     return group;
   }
 
-  /** Creates the service's group. It admits nothing, and reaches the nodes as an operator, and HTTPS at any address. */
-  service(): SecurityGroup {
+  /**
+   * Creates the service's group. It admits nothing, and reaches the nodes as an operator, HTTPS at any address, and
+   * the proxy at this URL.
+   */
+  service(proxy: string | undefined): SecurityGroup {
     const group = this.#group('service', 'Service that watches and repairs the cluster');
     for (const [name, port] of Object.entries({ ...OPERATOR_PORTS, redirected: PORTS.redirected }))
       this.#between(`service_${name}`, group, this.members, port);
     this.#between('service_balancer', group, this.balancer, this.entrance.port);
     this.#between('service_endpoints', group, this.endpoints, HTTPS);
     this.#egress(fixed('service_https'), group, ANYWHERE, HTTPS);
+    if (proxy === undefined) return group;
+    const { hostname, port, protocol } = new URL(proxy);
+    const number = Number(port) || (protocol === 'https:' ? HTTPS : 80);
+    const peer = isIPv4(hostname) ? Peer.network(`${hostname}/32`) : ANYWHERE;
+    if (number !== HTTPS) this.#egress(fixed('service_proxy'), group, peer, number);
     return group;
   }
 

@@ -16,6 +16,7 @@ export function connect(
   props: AwsPlatformProps,
   zones: readonly string[],
   entrance: ConstructorParameters<typeof Access>[2],
+  proxy: string | undefined,
 ) {
   const { region, operators = [], publicBalancer, outboundHttps = false, vpc } = props;
   const own = vpc ? undefined : ownNetwork(scope, props.cidr ?? '10.20.0.0/20', zones);
@@ -56,7 +57,7 @@ export function connect(
       ? instanceConnect(scope, network, access.members)
       : undefined;
 
-  const serviceNetwork = props.service && { group: access.service(), publicSubnets: own?.publicSubnets() };
+  const serviceNetwork = props.service && { group: access.service(proxy), publicSubnets: own?.publicSubnets() };
 
   // Health checks of a public load balancer come from public subnets, its clients from their own networks.
   const publicly = publicBalancer ? [network.cidr, ...publicBalancer.allow] : [];

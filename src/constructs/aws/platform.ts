@@ -137,7 +137,7 @@ export class AwsPlatform implements Platform {
       ...(this.props.account && { allowedAccountIds: [this.props.account] }),
     });
     const account = pinned(new DataAwsCallerIdentity(scope, 'account'), 'current').accountId;
-    const connected = connect(scope, this.props, this.zones, { port, isNamed });
+    const connected = connect(scope, this.props, this.zones, { port, isNamed }, request.network?.proxy?.url);
 
     const node = new NodeRole(scope, `quorate-${environment}-${region}`);
     const keys = { account, partition: partitionOf(region), breakGlassRole, environment, isProtected, renewsPolicy };

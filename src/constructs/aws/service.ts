@@ -59,7 +59,9 @@ export function awsService(
   scope.node.addValidation({ validate: () => backendComplaints(scope) });
   const { files } = around;
   const { profile, permissions } = serviceRole(scope, environment, files.arn, around);
-  const seed: ServiceSeed = { role: 'service', region, bucket: files.bucket };
+  const { proxy, caCertificates } = request.network ?? {};
+  const network = { ...(proxy && { proxy }), ...(caCertificates && { ca_certificates: caCertificates }) };
+  const seed: ServiceSeed = { role: 'service', region, bucket: files.bucket, ...network };
   const { publicSubnets } = around;
   const tags = { ...around.tags, Name: `${environment}-service`, [SERVICE_TAG]: environment };
   const template = new LaunchTemplate(scope, 'service-template', {

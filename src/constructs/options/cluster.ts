@@ -38,6 +38,7 @@ export const CLUSTER_OPTIONS: NamesOf<HaClusterProps> = {
   snapshots: true,
   audit: true,
   proxy: { url: true, except: true },
+  caCertificates: true,
   autopilot: { lastContactThreshold: true, maxTrailingLogs: true, serverStabilizationTime: true },
   policies: { '*': true },
   authMethods: { '*': { type: true, description: true, defaultLeaseTtl: true, maxLeaseTtl: true } },

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { CommandIO } from '../../lib/index.js';
-import { serviceUnit } from '../../platforms/index.js';
+import { SERVICE_TMPDIR, serviceUnit } from '../../platforms/index.js';
 import { QuorateError } from '../../schema/index.js';
 
 /** What a systemd service that heals an environment is made of. */
@@ -23,6 +23,8 @@ export interface Service {
   readonly text: string;
   /** The account of a system service; undefined for a user service. */
   readonly user: string | undefined;
+  /** Whether the proxy was left out because of its login: every user can read a unit. */
+  readonly omitsProxy: boolean;
   readonly start: readonly string[];
 }
 
@@ -34,13 +36,22 @@ export function serviceOf({ environment, dir, command, env, isRoot }: ServiceReq
     : join(env['XDG_CONFIG_HOME'] || join(env['HOME'] ?? '', '.config'), 'systemd/user');
   const user = isRoot ? env['SUDO_USER'] || 'root' : undefined;
   const systemctl = isRoot ? 'systemctl' : 'systemctl --user';
-  // Terraform has to be found, and the webhook trusted, as they are now.
+  // Terraform has to be found, and the webhook reached and trusted, as they are now.
   const { PATH = '', NODE_EXTRA_CA_CERTS } = env;
-  const variables = { PATH, ...(NODE_EXTRA_CA_CERTS && { NODE_EXTRA_CA_CERTS }) };
+  const proxy = env['https_proxy'] ?? env['HTTPS_PROXY'];
+  const omitsProxy = proxy?.includes('@') === true;
+  const variables = {
+    PATH,
+    TMPDIR: SERVICE_TMPDIR,
+    ...(NODE_EXTRA_CA_CERTS && { NODE_EXTRA_CA_CERTS }),
+    ...(proxy !== undefined && !omitsProxy && { HTTPS_PROXY: proxy }),
+    ...(proxy && { NO_PROXY: env['no_proxy'] ?? env['NO_PROXY'] ?? '' }),
+  };
   return {
     file: join(units, unit),
     text: serviceUnit(environment, command, { user, dir, variables }),
     user,
+    omitsProxy,
     start: [
       `${systemctl} daemon-reload`,
       `${systemctl} enable --now ${unit}`,

@@ -16,7 +16,7 @@ import { isOverdue, readLastCheck, SUBSCRIBE } from '../health/last-check.js';
 import { RoutineMemory } from '../routine/memory.js';
 import { packageFiles, programsDigest, tofuFile } from './programs.js';
 import { providerFiles, providersIn } from './providers.js';
-import { projectFile, recordUrls, watchArguments } from './service.js';
+import { networkFile, projectFile, recordUrls, watchArguments } from './service.js';
 
 /** An Auto Scaling group needs some minutes to notice a terminated instance. */
 const START_MS = 15 * 60_000;
@@ -47,6 +47,7 @@ function describe(context: SetUpContext, service: InCloud, quorate: readonly Ser
     '--drill-now',
   ];
   const settings = {
+    ...networkFile(service),
     'cdktf.json': projectFile(context, { stores: { [name]: JSON.parse(service.ec2.store ?? 'null') } }),
   };
   const parts = [programsDigest(quorate), providersIn(dir), service.ec2, args, settings];

@@ -12,6 +12,7 @@ import {
   setUpOfResources,
 } from '../../platforms/index.js';
 import { QuorateError, reasonOf } from '../../schema/index.js';
+import { NETWORK_FILE } from '../../terraform/stack-network.js';
 import { outputOf } from '../../terraform/synthesis.js';
 import { recordServiceUrl } from '../backup/records.js';
 import { isWebUrl } from '../routine/notify.js';
@@ -99,7 +100,7 @@ function softwareOf(context: SetUpContext, service: Service): ServiceSoftware {
     image: (architecture) => imageFiles(context, service.image, architecture),
     settings: async ({ store, state }) => {
       const project = projectFile(context, { stores: { [name]: store }, states: { [name]: state } });
-      return { ...(await urlFiles(context.environment, service)), 'cdktf.json': project };
+      return { ...(await urlFiles(context.environment, service)), ...networkFile(service), 'cdktf.json': project };
     },
   };
 }
@@ -107,6 +108,13 @@ function softwareOf(context: SetUpContext, service: Service): ServiceSoftware {
 /** The service's `cdktf.json`. The configuration of the last deploy has paths that are relative to `output`. */
 export function projectFile(context: SetUpContext, quorate: object): string {
   return JSON.stringify({ output: outputOf(projectOf(context)), context: { quorate } });
+}
+
+/** The proxy and the CAs, which each of the service's commands reads when it starts. */
+export function networkFile({ proxy, ca_certificates, servers }: Service): Record<string, string> {
+  const own = servers?.map(({ ip }) => ip) ?? [];
+  const network = { proxy: proxy && { ...proxy, except: [...own, ...proxy.except] }, ca_certificates };
+  return { [NETWORK_FILE]: JSON.stringify(network) };
 }
 
 export function watchArguments(service: Service): string[] {

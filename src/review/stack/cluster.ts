@@ -134,6 +134,18 @@ const OTHER_CA = breaks('clients that do not trust the new CA cannot connect');
 const OTHER_ADDRESS = breaks('every client of the old address fails');
 const COMMAND = otherCode('the command runs with the credentials of whoever deploys');
 const PROXIED = weaker('outbound connections take another route');
+/** Removing one of several CAs trusts nothing new. */
+const trustedCas: Judge = ({ before, after }) => {
+  const [from, to] = [before, after].map(
+    (one) => textOf(one).match(/CERTIFICATE-----[^-]+-----END/g) ?? ([] as string[]),
+  );
+  const trustsMore = after === UNKNOWN || to?.some((pem) => !from?.includes(pem));
+  return [
+    trustsMore
+      ? weaker('outbound connections trust another CA')
+      : breaks('servers with a certificate of a removed CA are no longer trusted'),
+  ];
+};
 const LAX_AUTOPILOT = { code: 'QRV-CHECK-REMOVED', reason: 'autopilot takes nodes for healthy more readily' } as const;
 
 export const CLUSTER: Rows<StateOf<(typeof quorateCluster)['attributes']>> = {
@@ -182,6 +194,7 @@ export const CLUSTER: Rows<StateOf<(typeof quorateCluster)['attributes']>> = {
     whole: block({ added: PROXIED, removed: PROXIED }),
     fields: { url: { judge: always(PROXIED) }, except: { judge: entries({ added: PROXIED, removed: PROXIED }) } },
   },
+  ca_certificates: { format: 'hidden', judge: trustedCas },
   autopilot: {
     fields: {
       last_contact_threshold: { default: 10, format: 'seconds', judge: direction({ up: LAX_AUTOPILOT }) },

@@ -159,6 +159,7 @@ export const TABLE: Table = {
   },
   quorateService: {
     ...derived('environment', 'servers', 'image', 'bake', 'copies', 'id', 'converged'),
+    ...derived('proxy', 'ca_certificates'),
     host: outsideHost('operationsHost'),
     ec2: {
       name: 'platform.service',

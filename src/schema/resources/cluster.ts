@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import {
   auditShipping,
+  caCertificates,
   cataloguePlugin,
   engineRelease,
   entrySize,
@@ -140,6 +141,10 @@ export const quorateCluster = resourceSchema('quorate_cluster', 'A highly availa
   audit: optional(auditShipping, { description: 'Where the nodes ship their audit logs to.' }),
   proxy: optional(outwardProxy, {
     description: 'Proxy through which engines and agents reach what is outside of the cluster.',
+  }),
+  ca_certificates: optional(caCertificates, {
+    anyLineEnds: true,
+    description: 'CAs (PEM) that outbound connections trust in addition to the public and system CAs.',
   }),
   autopilot: optional(autopilotSettings, { description: 'Autopilot settings between deploys.' }),
   policies: optional(z.record(policyName, z.string().min(1)), {

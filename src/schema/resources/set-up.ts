@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { imageDigest, sealSecretId, snapshotSchedule } from '../../protocol/index.js';
+import { caCertificates, imageDigest, outwardProxy, sealSecretId, snapshotSchedule } from '../../protocol/index.js';
 import { host, sshHostKey } from '../host.js';
 import { computed, fixedEnvironment, optional, required, resourceSchema } from './attributes.js';
 
@@ -67,6 +67,11 @@ export const quorateService = resourceSchema(
     webhook_id: optional(sealSecretId, { description: 'Name of the webhook URL in the store.' }),
     webhook_format: optional(z.enum(['json', 'slack']), { description: "By default json, or slack for Slack's URLs." }),
     heartbeat_id: optional(sealSecretId, { description: 'Name of the heartbeat URL in the store.' }),
+    proxy: optional(outwardProxy, { description: 'Proxy for its outbound HTTPS connections.' }),
+    ca_certificates: optional(caCertificates, {
+      anyLineEnds: true,
+      description: 'CAs (PEM) that it trusts in addition to the public and system CAs.',
+    }),
     reboot_window: optional(timeWindow, { description: 'When it reboots servers that need it (UTC).' }),
     drill_days: optional(z.number().min(0).max(366), {
       default: 7,

@@ -66,7 +66,7 @@ After=network-online.target
 [Service]
 User=quorate-service-prod
 WorkingDirectory=/var/lib/quorate-service-prod
-Environment=PATH=/opt/quorate-service-prod/bin:/usr/sbin:/usr/bin:/sbin:/bin TERRAFORM_BINARY_NAME=tofu NODE_EXTRA_CA_CERTS=/opt/quorate-service-prod/trust-store.pem QUORATE_AS_SERVICE=1
+Environment=PATH=/opt/quorate-service-prod/bin:/usr/sbin:/usr/bin:/sbin:/bin TERRAFORM_BINARY_NAME=tofu NODE_EXTRA_CA_CERTS=/opt/quorate-service-prod/trust-store.pem TMPDIR=/var/tmp QUORATE_AS_SERVICE=1
 NoNewPrivileges=yes
 PrivateTmp=yes
 LimitCORE=0

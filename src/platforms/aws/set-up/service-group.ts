@@ -22,7 +22,7 @@ import {
   sizeIn,
 } from '../../../schema/index.js';
 import type { CloudPlacement, CloudService, ServiceFile, ServicePackage, SetUpContext } from '../../platform.js';
-import { serviceUnit } from '../../service-unit.js';
+import { SERVICE_TMPDIR, serviceUnit } from '../../service-unit.js';
 import { SERVICE_TAG } from '../permissions/service.js';
 
 const ATTEMPTS = 4;
@@ -123,6 +123,7 @@ export class ServiceGroup implements CloudService {
         PATH: `${SERVICE_HOME}/bin:${MACHINE_PROGRAM}/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
         AWS_REGION: this.placement.region,
         TERRAFORM_BINARY_NAME: 'tofu',
+        TMPDIR: SERVICE_TMPDIR,
         [AS_SERVICE]: '1',
       },
       restrictions: ['NoNewPrivileges=yes', 'PrivateTmp=yes', 'LimitCORE=0', 'StandardOutput=journal+console'],

@@ -169,8 +169,13 @@ systemctl daemon-reload; systemctl reset-failed ${unit} 2> /dev/null || true
   async run(args: readonly string[]): Promise<string> {
     const { settings, quorate } = this.#layout;
     const properties = serviceProperties(settings).map((one) => `--property='${one}'`);
-    const command = ['systemd-run --quiet --wait --pipe --collect', ...properties, ...quorate, ...args].join(' ');
-    const output = await this.#shell('run the service', `${command} < /dev/null 2>&1 && echo passed || echo failed`);
+    const start = 'systemd-run --quiet --wait --collect --property=StandardOutput=append:$log';
+    const command = [start, '--property=StandardError=inherit', ...properties, ...quorate, ...args].join(' ');
+    // With SELinux, systemd may not take the pipes of an SSH session, but may append to a file in /var/log.
+    const script = `log=$(mktemp /var/log/${this.user}.XXXXXX); trap 'rm -f $log' EXIT
+${command} < /dev/null 2>&1 && result=passed || result=failed
+printf '%s\\n' "$(cat $log)" $result`;
+    const output = await this.#shell('run the service', script);
     const lines = output.trim().split('\n');
     if (lines.pop() === 'passed') return lines.at(-1) ?? '';
     throw new QuorateError(

@@ -1,6 +1,7 @@
 // Where the deployed service has its files on the operations host, and how it is run.
 import { AS_SERVICE, accountName, type Host, isSameHost, sharedDirectory } from '../../../schema/index.js';
 import { isOnServer, type SshLocation, type StoreLocation } from '../../../state/index.js';
+import { SERVICE_TMPDIR } from '../../service-unit.js';
 
 export function layoutOf(environment: string) {
   const user = accountName('service', environment);
@@ -26,6 +27,7 @@ export function layoutOf(environment: string) {
         PATH: `${programs}/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
         TERRAFORM_BINARY_NAME: 'tofu',
         NODE_EXTRA_CA_CERTS: trustStore,
+        TMPDIR: SERVICE_TMPDIR,
         [AS_SERVICE]: '1',
       },
       restrictions: ['NoNewPrivileges=yes', 'PrivateTmp=yes', 'LimitCORE=0'],

@@ -45,6 +45,7 @@ export function spec(ids: readonly string[], change: Partial<ClusterSpec> = {}):
     snapshots: null,
     audit: null,
     proxy: null,
+    ca_certificates: null,
     autopilot: null,
     policies: {},
     auth_methods: {},

@@ -18,13 +18,22 @@ test('root gets a service of the computer, which runs as the person who asked fo
   expect(text).toContain('\nUser=ada\n');
   expect(text).toContain('\nWorkingDirectory=/srv/100%% ours\n');
   expect(text).toContain('\nExecStart=/bin/echo "it is $$5 and 20%%" "a \\"word\\""\n');
-  expect(text).toContain('\nEnvironment="PATH=/opt/terraform bin:/usr/bin"\n');
+  expect(text).toContain('\nEnvironment="PATH=/opt/terraform bin:/usr/bin" TMPDIR=/var/tmp\n');
   expect(start).toContain('systemctl enable --now quorate-heal-prod.service');
 });
 
 test('the service trusts the CAs with which its webhook was tested', () => {
   const { text } = serviceOf({ ...REQUEST, env: { NODE_EXTRA_CA_CERTS: '/etc/company.pem' }, isRoot: true });
   expect(text).toMatch(/^Environment=.* NODE_EXTRA_CA_CERTS=\/etc\/company.pem$/m);
+});
+
+test('the service uses the proxy with which its webhook was tested, but its unit shows no login', () => {
+  const behind = (proxy: string) =>
+    serviceOf({ ...REQUEST, env: { https_proxy: proxy, NO_PROXY: 'example.net' }, isRoot: true });
+  expect(behind('http://proxy:3128').text).toContain(' HTTPS_PROXY=http://proxy:3128 NO_PROXY=example.net\n');
+  expect(behind('http://proxy:3128').omitsProxy).toBe(false);
+  expect(behind('http://ada:secret@proxy:3128').text).not.toContain('secret');
+  expect(behind('http://ada:secret@proxy:3128').omitsProxy).toBe(true);
 });
 
 test('others get a service of their own, and keep what was there', async () => {

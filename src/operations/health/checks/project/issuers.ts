@@ -19,7 +19,8 @@ type Agent = Pick<AgentClient, 'testOutbound'>;
 
 const NETWORK_FIX =
   "Check the URL and the nodes' DNS. In a cloud, set `outboundHttps: true` on the platform, or list the server in `reach`. Elsewhere, open your firewall or set `proxy`.";
-const CA_FIX = "Check the server's certificate. For a private CA, set `ca` in the login's options.";
+const CA_FIX =
+  "Check the server's certificate. For a private CA, set `ca` in the login's options, or the cluster's `caCertificates`.";
 
 /** Tests the issuers of the environment's configuration stacks, and the given ones, from every node. */
 export const issuers: Check<'project'> = {

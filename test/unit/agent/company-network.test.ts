@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { proxyVariables, useProxy } from '../../../src/agent/proxy.js';
+import { proxyVariables, useCompanyNetwork } from '../../../src/agent/company-network.js';
 import { startSignature } from '../../../src/agent/state.js';
 import { bypassesProxy } from '../../../src/lib/proxy-agent.js';
 import type { RuntimeConfiguration } from '../../../src/schema/index.js';
@@ -42,10 +42,10 @@ test('what belongs to the cluster is never reached through the proxy, members of
 test('the agent takes a new proxy at once, and drops one that the stack does not name any more', () => {
   const { node } = fakeNode();
   node.memory.update({ configuration: behind() });
-  useProxy(node);
+  useCompanyNetwork(node);
   expect(process.env['HTTPS_PROXY']).toBe(PROXY.url);
   node.memory.update({ configuration: CONFIGURATION });
-  useProxy(node);
+  useCompanyNetwork(node);
   expect([process.env['HTTPS_PROXY'], process.env['NO_PROXY']]).toEqual([undefined, undefined]);
 });
 

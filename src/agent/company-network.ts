@@ -1,13 +1,15 @@
+// How the agent and its engine use the stack's proxy and CAs.
+import { trustCas } from '../lib/trusted-cas.js';
 import {
   type IdentityDocument,
   ipOf,
   isOwnTransit,
-  METADATA_ADDRESS,
   type RuntimeConfiguration,
+  variablesOfProxy,
 } from '../protocol/index.js';
 import type { Node } from './node.js';
 
-const LOOPBACK = ['localhost', '127.0.0.0/8'];
+type Variables = Readonly<Record<string, string>>;
 
 /**
  * Variables that make a program use the stack's proxy; none without one. What belongs to the cluster is always
@@ -17,26 +19,32 @@ const LOOPBACK = ['localhost', '127.0.0.0/8'];
 export function proxyVariables(
   configuration: RuntimeConfiguration | null,
   { access }: Pick<IdentityDocument, 'access'>,
-): Readonly<Record<string, string>> {
+): Variables {
   if (!configuration?.proxy) return {};
   const { proxy, peers, balancer_address: balancer, seal, former_seal: former } = configuration;
   const seals = [seal, former].flatMap((one) =>
     one?.type === 'transit' && isOwnTransit(one) ? [new URL(one.address).hostname] : [],
   );
-  const own = [
-    ...LOOPBACK,
-    METADATA_ADDRESS,
+  return variablesOfProxy(proxy, [
     ...(access ? [...access.members, ...access.balancers] : []),
     ...peers.map(({ address }) => ipOf(address)),
     ...(balancer === null ? [] : [balancer]),
     ...seals,
-  ];
-  return { HTTPS_PROXY: proxy.url, NO_PROXY: [...new Set([...own, ...proxy.except])].join(',') };
+  ]);
 }
 
-/** Makes the agent itself use the proxy from now on, for object storage and the services of a cloud. */
-export function useProxy({ memory, identity }: Pick<Node, 'memory' | 'identity'>): void {
-  const { HTTPS_PROXY, NO_PROXY } = proxyVariables(memory.get().configuration, identity);
+/** The proxy and the CAs, for an engine. In addition to `SSL_CERT_FILE`, Go reads the system's directories of CAs. */
+export function engineVariables({ memory, identity, home }: Pick<Node, 'memory' | 'identity' | 'home'>): Variables {
+  const { configuration } = memory.get();
+  const cas = configuration?.ca_certificates && { SSL_CERT_FILE: home.tls.companyCa };
+  return { ...proxyVariables(configuration, identity), ...cas };
+}
+
+/** Makes the agent itself use both from now on, for object storage, log servers and the services of a cloud. */
+export function useCompanyNetwork({ memory, identity }: Pick<Node, 'memory' | 'identity'>): void {
+  const { configuration } = memory.get();
+  trustCas(configuration?.ca_certificates);
+  const { HTTPS_PROXY, NO_PROXY } = proxyVariables(configuration, identity);
   for (const [name, value] of Object.entries({ HTTPS_PROXY, NO_PROXY })) {
     if (value === undefined) delete process.env[name];
     else process.env[name] = value;
