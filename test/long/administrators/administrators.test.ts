@@ -126,7 +126,7 @@ describe.runIf(HAS_VAULT_PROVIDER && KEYCLOAK && browserPath())('the guide "Let 
     const login = 'npx quorate login prod -method=userpass -token-only username=bob password=-';
     const input = passwords.bob;
     edit('stacks/administrators/prod.txt', /$/, 'bob\n');
-    expect(await deploy()).toMatch(/NEEDS APPROVAL.*bob/s);
+    expect(await deploy()).toMatch(/CHANGES NEED APPROVAL.*bob/s);
     await type(login, { input }, 1);
     await type(`${SET_PASSWORD} password=-`, { input });
     const token = await type(login, { input });

@@ -61,7 +61,7 @@ describe.runIf(HAS_PROVIDER)('a plan of the stack prod, with the real provider o
     const review = await lab.quorate(['review', path.join(stack, 'plan'), '--out', report]);
     expect(review.exitCode, review.text).toBe(3);
     expect(review.stdout).toContain('a new cluster of 5 voters: there is no quorum to lose yet');
-    expect(review.stdout).toMatch(/NEEDS APPROVAL .* 94 to create/);
+    expect(review.stdout).toMatch(/CHANGES NEED APPROVAL .* 94 to create/);
     expect(reviewed.parse(JSON.parse(readFileSync(report, 'utf8'))).changes).toHaveLength(94);
   });
 });

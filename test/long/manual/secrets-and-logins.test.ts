@@ -41,7 +41,7 @@ describe.runIf(HAS_VAULT_PROVIDER)(`"After the first cluster"${WITHOUT_VAULT_PRO
       reader.edit('main.ts', 'app.synth();', `import { S3Backend } from 'cdktf';\n${production}app.synth();`);
       await reader.type('npx tsc');
       const verdict =
-        /NEEDS APPROVAL \S+person: its tokens get the policy people \(and 2 other findings\) · 6 to create/;
+        /CHANGES NEED APPROVAL \S+person: its tokens get the policy people \(and 2 other findings\) · 6 to create/;
       await reader.type('npx quorate exec lab -- npx quorate diff lab-config', verdict, { code: 3 });
 
       reader.edit(

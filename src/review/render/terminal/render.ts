@@ -196,7 +196,10 @@ function findingBlock({ finding, addresses }: FindingGroup, paint: Paint, verbos
 }
 
 function verdict(review: Review, paint: Paint, next: readonly string[]): string {
-  const word = paint(COLOURS[review.decision], paint('bold', DECISIONS[review.decision].toUpperCase()));
+  // A failed check, for example, needs approval although nothing changes.
+  const hasChanges = review.decision === 'approval' && review.changes.length > 0;
+  const label = hasChanges ? 'changes need approval' : DECISIONS[review.decision];
+  const word = paint(COLOURS[review.decision], paint('bold', label.toUpperCase()));
   const when = review.decision === 'changes' ? 'next:' : 'once it is approved:';
   const commands = next.map((command) => `\n${paint('dim', when)} ${command}`).join('');
   return `${word}  ${review.headline}\n${paint('dim', `fingerprint ${review.fingerprint} · exit code ${review.exit_code}`)}${commands}`;
