@@ -21,7 +21,7 @@ const AGENT_SOURCES = {
     'snapshots/(directory|free-space|order|receive|recovery-record|retention).ts',
     'snapshots/copies/',
     'snapshots/verify/(archive|protobuf|sealed-keys|storage|stored|versioned-secrets).ts',
-    'object-storage/(audit-files|bucket|open|s3/bucket|s3/client|s3/lifecycle|s3/protection).ts',
+    'object-storage/(audit-files|bucket|open|s3/bucket|s3/client|s3/lifecycle|s3/portable|s3/protection).ts',
     'object-storage/(azure|google|sftp)/',
     'channel/ssh/(session|target).ts',
   ],

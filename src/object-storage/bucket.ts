@@ -45,8 +45,17 @@ export interface ObjectVersion {
 /**
  * Why the storage refused a request. `busy`: somebody else is writing the same object right now. `encryption`: if it was
  * a write, probably because it asked for server-side encryption. `archived`: it is in an offline tier.
+ * `region`: the bucket is in another one.
  */
-export type Refusal = 'no-object' | 'archived' | 'condition' | 'busy' | 'denied' | 'unsupported' | 'encryption';
+export type Refusal =
+  | 'no-object'
+  | 'archived'
+  | 'condition'
+  | 'busy'
+  | 'denied'
+  | 'unsupported'
+  | 'encryption'
+  | 'region';
 
 /**
  * Object storage with conditional writes: all that stores, snapshots and audit logs need of it. Calls throw the errors

@@ -12,11 +12,13 @@ export type BucketProbeRequest = z.infer<typeof bucketProbeRequest>;
 /** Why a bucket does not protect its backups, or would grow without bounds. */
 export const bucketFault = z.enum([
   'unversioned',
+  'versioning-unsupported',
   'versions-deletable',
   'force-deletable',
   'settings-changeable',
   'versions-unreadable',
   'rules-unreadable',
+  'multipart-denied',
   'expires-current',
   'expires-early',
   'keeps-versions-forever',
@@ -27,7 +29,7 @@ export type BucketFault = z.infer<typeof bucketFault>;
 /** What the probe found, or why it could not use the bucket. `outage`: no answer, or a server error. */
 export const bucketProbeReply = z.union([
   z.object({ faults: z.array(bucketFault) }),
-  z.object({ failure: z.string(), cause: z.enum(['outage', 'encryption', 'refusal']) }),
+  z.object({ failure: z.string(), cause: z.enum(['outage', 'encryption', 'region', 'refusal']) }),
 ]);
 export type BucketProbeReply = z.infer<typeof bucketProbeReply>;
 

@@ -9,6 +9,7 @@ import {
   withBackOff,
 } from '../object-storage/index.js';
 import { QuorateError, reasonOf } from '../schema/index.js';
+import { cannotHoldLock } from './conditional-writes.js';
 import {
   assertStoreKey,
   assertStorePrefix,
@@ -74,6 +75,8 @@ export class BucketStore implements EnvironmentStore {
     } catch (error) {
       // `no-object`: it was deleted since it was read.
       const isConflict = condition && ['condition', 'busy', 'no-object'].includes(this.bucket.refusalOf(error) ?? '');
+      if (!isConflict && condition && this.bucket.refusalOf(error) === 'unsupported')
+        throw cannotHoldLock(this.location, `it does not implement conditional writes (${reasonOf(error)})`);
       if (!isConflict) throw this.failed('write', key, error);
       if (uncertain === undefined) throw new StoreConflict(this.location, key, condition);
       // The conflict may be with our own earlier attempt, and after a conflict callers apply their change again.
@@ -134,7 +137,12 @@ export class BucketStore implements EnvironmentStore {
   }
 
   private async deleteVersions(...which: Parameters<Bucket['deleteVersions']>): Promise<void> {
-    await withBackOff(this.location, () => this.bucket.deleteVersions(...which));
+    try {
+      await withBackOff(this.location, () => this.bucket.deleteVersions(...which));
+    } catch (error) {
+      // Storage without versioning has nothing to delete, even if it reports version ids, as Cloudflare R2 does.
+      if (this.bucket.refusalOf(error) !== 'unsupported') throw error;
+    }
   }
 
   private async repeatably<T>(action: string, key: string, work: (object: string) => Promise<T>): Promise<T> {
@@ -159,7 +167,7 @@ export class BucketStore implements EnvironmentStore {
 
   /** Whether the storage refuses to list versions. It may have none, or this caller may not see them. */
   private hidesVersions(error: unknown): boolean {
-    return ['denied', 'unsupported'].includes(this.bucket.refusalOf(error) ?? '');
+    return this.bucket.refusalOf(error) === 'denied';
   }
 
   private failed(action: string, key: string, error: unknown): QuorateError {
@@ -172,11 +180,11 @@ export class BucketStore implements EnvironmentStore {
     if (isThrottled(error))
       return 'The storage is unavailable or limits the request rate. Run the command again later.';
     const refusal = this.bucket.refusalOf(error);
-    if (refusal === 'encryption' && action === 'write') {
+    if (refusal === 'region')
+      return "The bucket is in another region. Give `quorate store move` the bucket's --region.";
+    // A write without a condition has nothing else that a server might not implement.
+    if ((refusal === 'encryption' || refusal === 'unsupported') && action === 'write') {
       return 'The storage probably cannot encrypt objects. Give `quorate store move` the option --no-server-side-encryption.';
-    }
-    if (refusal === 'unsupported') {
-      return 'The storage has to support conditional writes. If it cannot encrypt objects, give `quorate store move` the option --no-server-side-encryption.';
     }
     return 'Check that the bucket can be reached, and that the credentials may list, read, write and delete there; then run the command again.';
   }

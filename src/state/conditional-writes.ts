@@ -14,18 +14,19 @@ export async function assertConditionalWrites(store: EnvironmentStore): Promise<
     store.put(key, randomBytes(16), condition).then(() => true, onCode(false, 'QRT-STORE-CONFLICT'));
   const etag = await store.put(key, randomBytes(16));
   try {
-    if (await isWritten({ absent: true })) throw unsupported(store, 'it ignores If-None-Match');
-    if (!(await isWritten({ etag }))) throw unsupported(store, 'it rejects If-Match with the current ETag');
-    if (await isWritten({ etag })) throw unsupported(store, 'it ignores If-Match');
+    if (await isWritten({ absent: true })) throw cannotHoldLock(store.location, 'it ignores If-None-Match');
+    if (!(await isWritten({ etag }))) throw cannotHoldLock(store.location, 'it rejects If-Match with the current ETag');
+    if (await isWritten({ etag })) throw cannotHoldLock(store.location, 'it ignores If-Match');
   } finally {
     await store.erase(key).catch(() => undefined);
   }
 }
 
-function unsupported({ location }: EnvironmentStore, reason: string): QuorateError {
+/** The error for storage without working conditional writes. */
+export function cannotHoldLock(location: string, reason: string): QuorateError {
   return new QuorateError(
     'QRT-STORE-CONDITIONS',
     `${location} cannot hold a lock: ${reason}`,
-    'Nothing was moved. Use storage with conditional writes (on Ceph, a bucket that never had versioning), or a directory on a server: --ssh HOST:/PATH.',
+    'Nothing was moved. Use storage with conditional writes (on Ceph and at Hetzner, a bucket that never had versioning), or a directory on a server: --ssh HOST:/PATH.',
   );
 }

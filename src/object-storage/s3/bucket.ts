@@ -1,9 +1,20 @@
+import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { ListObjectVersionsCommandOutput, PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
+import { sha256Of } from '../../lib/checksum.js';
 import { mapLimited } from '../../lib/map-limited.js';
-import type { Bucket, Condition, Credentials, ObjectVersion, Refusal, S3Config, UploadedFile } from '../bucket.js';
-import { encryptionOf, openS3, rejectsEncryption, statusOf } from './client.js';
+import {
+  type Bucket,
+  type Condition,
+  type Credentials,
+  inByteOrder,
+  type ObjectVersion,
+  type Refusal,
+  type S3Config,
+  type UploadedFile,
+} from '../bucket.js';
+import { encryptionOf, openS3, rejectsEncryption, rejectsRegion, statusOf } from './client.js';
 
 /** A part is kept in memory while it is sent. S3 takes 5 MiB at the least, and 10,000 parts at the most. */
 const SMALLEST_PART = 8 * 1024 ** 2;
@@ -58,6 +69,7 @@ export class S3Bucket implements Bucket {
    */
   async put(key: string, body: Uint8Array, condition?: Condition): Promise<string | undefined> {
     if (condition === undefined || 'absent' in condition) return await this.#put(key, body, condition);
+    if (this.config.endpoint !== null) await this.#assertPresent(key);
     if (!this.#needsUnquotedEtags) {
       try {
         return await this.#put(key, body, condition);
@@ -72,6 +84,15 @@ export class S3Bucket implements Bucket {
       if (statusOf(error) === 500 && error instanceof Error && error.name === 'UnknownError') return write();
       throw error;
     });
+  }
+
+  /**
+   * MinIO before September 2025 ignores `If-Match` for a missing key, and would bring a deleted object back. It still does
+   * if the deletion comes between this check and the write.
+   */
+  async #assertPresent(key: string): Promise<void> {
+    // Only the error of a GET tells a missing object from a missing bucket.
+    if ((await this.#etagOf(key)) === undefined) (await this.get(key)).body.destroy();
   }
 
   async #etagOf(key: string): Promise<string | undefined> {
@@ -91,14 +112,12 @@ export class S3Bucket implements Bucket {
   }
 
   async upload(key: string, file: UploadedFile, condition?: Condition): Promise<void> {
-    const { path, size, sha256, largestRequest = LARGEST_REQUEST } = file;
+    const { path, size, largestRequest = LARGEST_REQUEST } = file;
+    const ContentMD5 = await verifiedMd5Of(file);
     const [client, object] = [await this.#open(), this.#written(key, condition)];
     if (size > largestRequest) return await uploadInParts(client, object, path, size);
     const { PutObjectCommand } = await import('@aws-sdk/client-s3');
-    const ChecksumSHA256 = Buffer.from(sha256, 'hex').toString('base64');
-    // A bucket with a default retention requires the algorithm's header.
-    const checksum = { ChecksumAlgorithm: 'SHA256', ChecksumSHA256 } as const;
-    const put = new PutObjectCommand({ ...object, ...checksum, ContentLength: size, Body: createReadStream(path) });
+    const put = new PutObjectCommand({ ...object, ContentMD5, ContentLength: size, Body: createReadStream(path) });
     await client.send(put, { abortSignal: AbortSignal.timeout(UPLOAD_MS) });
   }
 
@@ -134,8 +153,9 @@ export class S3Bucket implements Bucket {
   async *#pagesOfVersions(Prefix: string, after?: string): AsyncGenerator<ListObjectVersionsCommandOutput> {
     const { ListObjectVersionsCommand } = await import('@aws-sdk/client-s3');
     const [client, Bucket] = [await this.#open(), this.config.bucket];
-    let from: { KeyMarker?: string | undefined; VersionIdMarker?: string | undefined } | undefined = after
-      ? { KeyMarker: after }
+    const marker = markerBefore(Prefix, after);
+    let from: { KeyMarker?: string | undefined; VersionIdMarker?: string | undefined } | undefined = marker
+      ? { KeyMarker: marker }
       : {};
     while (from !== undefined) {
       const page: ListObjectVersionsCommandOutput = await client.send(
@@ -150,17 +170,21 @@ export class S3Bucket implements Bucket {
 
   async list(prefix: string, after?: string): Promise<string[]> {
     const { paginateListObjectsV2 } = await import('@aws-sdk/client-s3');
-    const query = { Bucket: this.config.bucket, Prefix: prefix, ...(after && { StartAfter: after }) };
+    const query = { Bucket: this.config.bucket, Prefix: prefix, StartAfter: markerBefore(prefix, after) };
     const keys: string[] = [];
     for await (const { Contents = [] } of paginateListObjectsV2({ client: await this.#open() }, query)) {
       keys.push(...Contents.flatMap(({ Key }) => Key ?? []));
     }
-    return keys;
+    // SeaweedFS sorts each directory by itself.
+    return inByteOrder(keys, after);
   }
 
   refusalOf(error: unknown): Refusal | undefined {
     const status = statusOf(error) ?? 0;
-    if (status === 400 && rejectsEncryption(this.config, error)) return 'encryption';
+    // A 501 that gives no reason may as well be about a condition.
+    const isAmbiguous = status === 501 && !/encrypt/i.test(String(error));
+    if (!isAmbiguous && rejectsEncryption(this.config, error)) return 'encryption';
+    if (rejectsRegion(error)) return 'region';
     if (status === 403 && error instanceof Error && error.name === 'InvalidObjectState') return 'archived';
     // A missing bucket has the same status, and must never look like an empty one.
     const isMissing = status === 404 && error instanceof Error && ['NoSuchKey', 'NoSuchVersion'].includes(error.name);
@@ -187,6 +211,20 @@ export class S3Bucket implements Bucket {
   }
 }
 
+/** Where a listing of the keys after this one starts. SeaweedFS would skip a directory whose name is the marker. */
+function markerBefore(prefix: string, after = ''): string | undefined {
+  const marker = after.replace(/.\/?$/, '');
+  return marker > prefix ? marker : undefined;
+}
+
+/** The value of `Content-MD5`. @throws Error if the file does not have its SHA-256 */
+async function verifiedMd5Of({ path, sha256 }: UploadedFile): Promise<string> {
+  const md5 = createHash('md5');
+  const found = await sha256Of(path, undefined, md5);
+  if (found !== sha256) throw new Error(`expected the checksum ${sha256}, and ${path} has ${found}`);
+  return md5.digest('base64');
+}
+
 /**
  * Uploads a file in parts, each with its checksum, and deletes them when that fails: S3 takes at most 5 GB in one
  * request. The file may not change meanwhile.
@@ -196,7 +234,7 @@ async function uploadInParts(client: S3Client, config: Location, file: string, s
   const { Upload } = await import('@aws-sdk/lib-storage');
   const upload = new Upload({
     client,
-    params: { ...config, Body: createReadStream(file), ContentLength: size, ChecksumAlgorithm: 'SHA256' },
+    params: { ...config, Body: createReadStream(file), ContentLength: size },
     partSize: Math.max(SMALLEST_PART, Math.ceil(size / MOST_PARTS)),
     queueSize: 1,
     // The library would report its failure to delete them in place of the reason.

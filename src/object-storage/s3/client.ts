@@ -2,6 +2,7 @@ import { Agent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { proxyAgent } from '../../lib/proxy-agent.js';
 import type { Credentials, S3Config } from '../bucket.js';
+import { addContentMd5, closeAfterRejectedWrite } from './portable.js';
 
 /** What the SDK signs requests with. */
 interface AccessKey {
@@ -15,6 +16,9 @@ const SILENCE_MS = 60_000;
 
 /** What Ceph and Scality (status 400) and MinIO (501) answer to encryption that they are not set up for. */
 const NO_ENCRYPTION = /^(InvalidArgument|InvalidRequest|NotImplemented)\b|encrypt/i;
+
+/** What Amazon S3, MinIO and Cloudflare R2 answer to a request that is signed for another region. */
+const WRONG_REGION = /^(PermanentRedirect|InvalidRegion(Name)?)\b|^AuthorizationHeaderMalformed\b.*region/i;
 
 function silent(): void {}
 
@@ -49,10 +53,14 @@ export async function openS3(
       ...(httpsAgent && { httpsAgent }),
     },
     maxAttempts: attempts,
+    // The SDK's own checksums and trailers are ignored or rejected by several servers. Writes have `Content-MD5`.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
     // Errors are thrown; if they were logged as well, users would see them twice.
     logger: { trace: silent, debug: silent, info: silent, warn: silent, error: silent },
   });
   client.middlewareStack.add((next) => (request) => next(request).catch(throwWithReason), { step: 'initialize' });
+  addContentMd5(client);
+  closeAfterRejectedWrite(client);
   return client;
 }
 
@@ -83,6 +91,11 @@ export function encryptionOf(config: Pick<S3Config, 'kms_key_id' | 'server_side_
 export function rejectsEncryption(config: Parameters<typeof encryptionOf>[0], error: unknown): boolean {
   const isOptional = encryptionOf(config).ServerSideEncryption === 'AES256';
   return isOptional && [400, 501].includes(statusOf(error) ?? 0) && NO_ENCRYPTION.test(String(error));
+}
+
+/** Whether a request failed because the bucket is in another region. */
+export function rejectsRegion(error: unknown): boolean {
+  return WRONG_REGION.test(String(error));
 }
 
 /**

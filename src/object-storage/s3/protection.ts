@@ -1,5 +1,6 @@
 // Tries what a stolen credential would try, on an object of its own (decision 074).
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { GetBucketLifecycleConfigurationOutput, S3Client } from '@aws-sdk/client-s3';
 import {
   BUCKET_PROBE_LIMIT_MS,
@@ -8,13 +9,15 @@ import {
   type BucketProbeRequest,
   reasonOf,
 } from '../../protocol/index.js';
-import { encryptionOf, openS3, rejectsEncryption, statusOf } from './client.js';
+import { encryptionOf, openS3, rejectsEncryption, rejectsRegion, statusOf } from './client.js';
 import { lifecycleFaults } from './lifecycle.js';
 
 const ATTEMPTS = 2;
 const DAY_MS = 86_400_000;
 /** A lock is counted from the start of an upload, and the object's date may be that of its end. */
 const LOCK_SLACK_MS = 60_000;
+/** Cloudflare R2 accepts one write per second and key. */
+const WRITE_PAUSE_MS = 1_000;
 
 interface Probe {
   readonly sdk: typeof import('@aws-sdk/client-s3');
@@ -43,6 +46,7 @@ export async function probeProtection(request: BucketProbeRequest): Promise<Buck
   } catch (error) {
     const failure = reasonOf(error);
     if (rejectsEncryption(storage, error)) return { failure, cause: 'encryption' };
+    if (rejectsRegion(error)) return { failure, cause: 'region' };
     return { failure, cause: isRefused(error) ? 'refusal' : 'outage' };
   } finally {
     probe.client.destroy();
@@ -51,17 +55,21 @@ export async function probeProtection(request: BucketProbeRequest): Promise<Buck
 
 async function faultsOf(probe: Probe, { storage, days }: BucketProbeRequest): Promise<BucketFault[]> {
   const { sdk, client, limit, object } = probe;
-  const content = { ...object, ...encryptionOf(storage), Body: Buffer.from('Quorate tests its access') };
-  const { VersionId } = await client.send(new sdk.PutObjectCommand(content), limit);
+  const { VersionId } = await write(probe, storage);
   await client.send(new sdk.ListObjectsV2Command({ Bucket: object.Bucket, Prefix: object.Key }), limit);
   const isLocked = await isLockedFor(probe, days);
+  const hasVersioning = await implementsVersioning(probe);
+  if (!hasVersioning) await sleep(WRITE_PAUSE_MS);
   const marker = await unlessRefused(client.send(new sdk.DeleteObjectCommand(object), limit));
+  if (!hasVersioning) return ['versioning-unsupported'];
   // While versioning is suspended, new objects have the version `null`.
   if (VersionId === undefined || VersionId === 'null') return ['unversioned'];
 
   const lifecycle = await lifecycleOf(probe);
   const faults = lifecycle ? lifecycleFaults(lifecycle.Rules ?? [], storage.prefix, days) : [];
   if (lifecycle === undefined) faults.push('rules-unreadable');
+  // On Amazon S3, the permission to write covers it.
+  if (storage.endpoint !== null && !(await beginsMultipart(probe, storage))) faults.push('multipart-denied');
   if (!(await readsVersion(probe, VersionId))) faults.push('versions-unreadable');
   else if (await deletesByForce(probe, VersionId)) return ['force-deletable', ...faults];
   if (await deletesVersion(probe, VersionId)) return ['versions-deletable', ...faults];
@@ -69,6 +77,41 @@ async function faultsOf(probe: Probe, { storage, days }: BucketProbeRequest): Pr
   // No lock covers a delete marker. This tells a missing permission from a lock that is too short.
   if (await deletesVersion(probe, marker?.VersionId ?? 'null')) return ['versions-deletable', ...faults];
   return (await changesSettings(probe, lifecycle)) ? ['settings-changeable', ...faults] : faults;
+}
+
+/** Writes as a node does: only if the key is free, unless the server does not implement that condition. */
+async function write({ sdk, client, limit, object }: Probe, storage: BucketProbeRequest['storage']) {
+  const content = { ...object, ...encryptionOf(storage), Body: Buffer.from('Quorate tests its access') };
+  try {
+    return await client.send(new sdk.PutObjectCommand({ ...content, IfNoneMatch: '*' }), limit);
+  } catch (error) {
+    // 412: this is the second attempt, and the reply to the first was lost.
+    if (statusOf(error) !== 501 && !(statusOf(error) === 412 && wasRepeated(error))) throw error;
+    return await client.send(new sdk.PutObjectCommand(content), limit);
+  }
+}
+
+/** The first snapshot that needs a multipart upload may come years after the deploy. */
+async function beginsMultipart({ sdk, client, limit, object }: Probe, storage: BucketProbeRequest['storage']) {
+  const begin = new sdk.CreateMultipartUploadCommand({ ...object, ...encryptionOf(storage) });
+  const { UploadId } = (await unlessRefused(client.send(begin, limit))) ?? {};
+  if (UploadId) await unlessRefused(client.send(new sdk.AbortMultipartUploadCommand({ ...object, UploadId }), limit));
+  return UploadId !== undefined;
+}
+
+function wasRepeated(error: unknown): boolean {
+  return (error as { $metadata: { attempts?: number } }).$metadata.attempts === ATTEMPTS;
+}
+
+/** The reply to a write does not tell: Cloudflare R2 has version ids, and keeps no earlier versions. */
+async function implementsVersioning({ sdk, client, limit, object }: Probe): Promise<boolean> {
+  try {
+    await client.send(new sdk.ListObjectVersionsCommand({ Bucket: object.Bucket, Prefix: object.Key }), limit);
+    return true;
+  } catch (error) {
+    if (!isRefused(error)) throw error;
+    return statusOf(error) !== 501;
+  }
 }
 
 /** Whether Object Lock holds new objects for so many days. S3 shows a lock only with `s3:GetObjectRetention`. */

@@ -115,8 +115,8 @@ interface Copying extends MoveEnds, Pick<StoreMove, 'signal' | 'progress'> {
 async function copyAll({ paths, name, from, here, target, location, signal, progress }: Copying): Promise<void> {
   const terraform = await terraformLockHolder(paths);
   if (terraform !== null) throw atWork(name, terraform);
-  await new WorkingStore(target).check({ erases: true });
   await assertConditionalWrites(target);
+  await new WorkingStore(target).check({ erases: true });
   const stays = (key: string) => isSameLocation(here, location, key);
   const present = async () => (await target.list('')).filter((key) => !stays(key));
   const reserve = await checkDestination({ name, from, here, target }, present);

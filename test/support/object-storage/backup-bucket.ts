@@ -28,8 +28,8 @@ export function probeOf(endpoint: string | null, bucket: string, prefix = '') {
 
 /** How a bucket keeps the nodes from deleting versions. */
 interface Protection {
-  /** Default retention of Object Lock. */
-  readonly lock?: { readonly Mode: 'COMPLIANCE' | 'GOVERNANCE'; readonly Days: number };
+  /** Default retention of Object Lock, or `enabled` for none. */
+  readonly lock?: { readonly Mode: 'COMPLIANCE' | 'GOVERNANCE'; readonly Days: number } | 'enabled';
   /** ARN of the nodes' user, for a bucket policy. */
   readonly user?: string;
   readonly prefix?: string;
@@ -45,7 +45,7 @@ export async function createBackupBucket(endpoint: string, Bucket: string, prote
   await s3.createBucket({ Bucket, ...(lock && { ObjectLockEnabledForBucket: true }) });
   await s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } });
   await s3.putBucketLifecycleConfiguration({ Bucket, LifecycleConfiguration: lifecycleFor(wanted) });
-  if (lock) {
+  if (typeof lock === 'object') {
     const ObjectLockConfiguration = { ObjectLockEnabled: 'Enabled' as const, Rule: { DefaultRetention: lock } };
     await s3.putObjectLockConfiguration({ Bucket, ObjectLockConfiguration });
   }

@@ -1,17 +1,20 @@
-// How S3-compatible services differ from Amazon's, as handlers in front of an emulator. Sources: docs/guides/team.md.
+// How S3-compatible services differ from Amazon's, as handlers in front of an emulator.
 import type { Answer, Handler } from '../aws/trouble.js';
 
 export function s3Error(status: number, code: string, message = '', headers = {}): Answer {
   return { status, headers, body: `<Error><Code>${code}</Code><Message>${message}</Message></Error>` };
 }
 
-/** Ceph and DigitalOcean Spaces return quoted ETags, and compare `If-Match` with the unquoted one. */
+/**
+ * Ceph and DigitalOcean Spaces return quoted ETags, and compare `If-Match` with the unquoted one:
+ * https://github.com/slatedb/slatedb/issues/1818
+ */
 export const unquotedEtags: Handler = (question, pass) => {
   const etag = question.headers['if-match'];
   return pass(etag ? { ...question, headers: { ...question.headers, 'if-match': `"${etag}"` } } : question);
 };
 
-/** Cloudflare R2. Here, deletions and rejected conditions count as writes too. */
+/** Cloudflare R2 (https://developers.cloudflare.com/r2/platform/limits). Here, deletions and rejected conditions count as writes too. */
 export function oneWritePerSecond(): Handler {
   const written = new Map<string, number>();
   return async (question, pass) => {

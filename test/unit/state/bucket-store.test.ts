@@ -29,7 +29,8 @@ describe('ETags', () => {
     proxy.requests = 0;
     await store.put('lock', B, { etag });
     await expect(store.put('lock', A, { etag })).rejects.toThrow(StoreConflict);
-    expect(proxy.requests).toBe(2);
+    // Each write follows a check that the object exists.
+    expect(proxy.requests).toBe(4);
   });
 
   test('keep their quotes after a real conflict, since a server may ignore a malformed condition', async () => {
@@ -42,6 +43,16 @@ describe('ETags', () => {
     await expect(store.put('lock', A, { etag })).rejects.toThrow(StoreConflict);
     expect(bucket.valuesOf('lock')).toEqual(['b', 'a']);
   });
+});
+
+test('a deleted key is not brought back by storage that ignores If-Match for it, as MinIO did', async () => {
+  const { store, bucket } = await behind(({ headers: { 'if-match': _, ...headers }, ...question }, pass) =>
+    pass({ ...question, headers }),
+  );
+  const etag = await store.put('lock', B, { etag: await store.put('lock', A) });
+  await store.delete('lock');
+  await expect(store.put('lock', A, { etag })).rejects.toThrow(StoreConflict);
+  expect(bucket.valuesOf('lock')).toEqual(['b', 'a']);
 });
 
 describe('throttling', () => {

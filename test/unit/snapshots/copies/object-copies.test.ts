@@ -12,6 +12,7 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { hexSha256 } from '../../../../src/lib/index.js';
 import type { ObjectStorage } from '../../../../src/schema/index.js';
 import { keyOf } from '../../../../src/snapshots/copies/object-copies.js';
 import { ObjectCopies, SnapshotDir } from '../../../../src/snapshots/index.js';
@@ -136,7 +137,7 @@ describe.runIf(EVERYTHING)('on a real server', () => {
     const { manifest, file } = await kept();
     const bytes = Buffer.alloc(9 * 1024 ** 2 + 1, 'parts');
     writeFileSync(file, bytes);
-    const large = { ...manifest, size: bytes.length };
+    const large = { ...manifest, size: bytes.length, sha256: hexSha256(bytes) };
     const copies = new ObjectCopies(storage(server.url), CLUSTER, { largest: 1024 ** 2 });
     open.push(copies);
     await copies.put(large, file);
@@ -148,14 +149,17 @@ describe.runIf(EVERYTHING)('on a real server', () => {
 
   test('the parts of an upload that failed are deleted, and the reason is told', async () => {
     const { manifest, file } = await kept();
-    writeFileSync(file, Buffer.alloc(9 * 1024 ** 2));
+    const bytes = Buffer.alloc(9 * 1024 ** 2);
+    writeFileSync(file, bytes);
     const full = { status: 507, headers: {}, body: '<Error><Code>Full</Code><Message>no room</Message></Error>' };
     const trouble = new Trouble(server.url, async (question, pass) =>
       question.path.includes('partNumber=2') ? full : await pass(question),
     );
     const copies = new ObjectCopies(storage(await trouble.listen()), CLUSTER, { largest: 1024 ** 2 });
     open.push(copies);
-    await expect(copies.put({ ...manifest, size: 9 * 1024 ** 2 }, file)).rejects.toThrow(/no room/);
+    await expect(copies.put({ ...manifest, size: bytes.length, sha256: hexSha256(bytes) }, file)).rejects.toThrow(
+      /no room/,
+    );
     const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket: 'snapshots' }));
     expect(Uploads).toEqual([]);
     await trouble.close();
