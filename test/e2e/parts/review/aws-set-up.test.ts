@@ -1,6 +1,8 @@
 // Offline reviews of the stack that `quorate init --platform aws` writes.
 import { tmpdir } from 'node:os';
+import { rootCertificates } from 'node:tls';
 import { TerraformStack } from 'cdktf';
+import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import {
   type AwsPlatformProps,
@@ -8,18 +10,22 @@ import {
   Custody,
   Engine,
   HaCluster,
+  type HaClusterProps,
   Platform,
   Snapshots,
 } from '../../../../src/constructs/index.js';
+import { serviceSeed } from '../../../../src/schema/index.js';
+import { terraformBinary } from '../../../../src/terraform/run.js';
 import { OfflinePair } from '../../../support/review/offline-pair.js';
 import { RECIPIENTS, synthesise } from '../../../support/stacks/synth.js';
+import { temporaryDir } from '../../../support/state/temporary-dir.js';
 
 const [account, region] = ['123456789012', 'eu-central-1'];
 const ci = { repository: 'github.com/acme/infra', branch: 'main' };
 const SET_UP = { service: {}, alerts: ['ops@example.com'], backup: { region, account: '210987654321' }, ci };
 type Options = Partial<Record<keyof typeof SET_UP, unknown>> & { version?: string };
 
-function stackWith({ version = '1.21.1', ...options }: Options = {}) {
+function stackWith({ version = '1.21.1', ...options }: Options = {}, more: Partial<HaClusterProps> = {}) {
   const platform = { region: 'eu-west-1', account, builder: {}, ...SET_UP, ...options } as AwsPlatformProps;
   const { text } = synthesise(tmpdir(), (app) => {
     const stack = new TerraformStack(app, 'prod');
@@ -29,6 +35,7 @@ function stackWith({ version = '1.21.1', ...options }: Options = {}) {
       platform: Platform.aws(platform),
       custody: Custody.pgp({ recipients: RECIPIENTS.slice(0, 2), threshold: 2 }),
       snapshots: Snapshots.every('1h'),
+      ...more,
     });
     return stack;
   });
@@ -65,4 +72,22 @@ test("the service's removal needs approval, and only a new permission broadens t
   const ofDeployer = (all: readonly string[]) => all.filter((one) => one.includes('aws_iam_policy.quorate_deployer'));
   expect(ofDeployer(removed)).toEqual([]);
   expect(ofDeployer(await findings(without, stackWith()))).toContainEqual(expect.stringContaining('QRV-IAM-BROADENED'));
+});
+
+test("the service's machine gets the company's proxy and CAs before its first download, and may reach the proxy", async () => {
+  const [proxy, caCertificates] = [
+    { url: 'http://10.9.0.5:3128', except: ['.example.net'] },
+    `${rootCertificates[0]}\n`,
+  ];
+  const { resource } = stackWith({}, { proxy, caCertificates });
+  const { ca_certificates } = resource.quorate_cluster.cluster;
+  expect(ca_certificates.replace(/\s/g, '')).toBe(caCertificates.replace(/\s/g, ''));
+  expect(resource.quorate_service.service).toMatchObject({ proxy, ca_certificates });
+  const rule = resource.aws_vpc_security_group_egress_rule.quorate_service_proxy;
+  expect(rule).toMatchObject({ cidr_ipv4: '10.9.0.5/32', from_port: 3128, to_port: 3128 });
+
+  const expression: string = resource.aws_launch_template.quorate_service.user_data.slice(2, -1);
+  const input = expression.replace(/aws_s3_bucket\.\w+\.bucket/, '"files"');
+  const { stdout } = await execa(terraformBinary(), ['console'], { input, cwd: await temporaryDir() });
+  expect(serviceSeed.parse(JSON.parse(atob(JSON.parse(stdout))))).toMatchObject({ proxy, ca_certificates });
 });

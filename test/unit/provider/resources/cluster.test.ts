@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { OpStateStore } from '../../../../src/cluster/index.js';
 import { NO_OP_STATE } from '../../../../src/cluster/model/operation-state.js';
@@ -163,6 +164,7 @@ describe('the plan of a cluster', () => {
     { settings: { performance_multiplier: 2, ui: false, measure: true } },
     { max_entry_size: 2_097_152 },
     { proxy: { url: 'http://proxy.example.com:3128', except: [] } },
+    { ca_certificates: rootCertificates[0] },
   ])('restarts every node for %j, and no other voter may fail meanwhile', async (change) => {
     const { planned } = await project().plan(STATE, { ...CONFIG, ...change });
     const restarts = ['b', 'c', 'a'].map((slot) => ({ step: `restart ${slot}`, voters: 3, tolerance: 0 }));
