@@ -24,6 +24,14 @@ export function privateCaFix(error: unknown): string | undefined {
   return "Node.js does not trust the CA of that certificate, and does not read the system's trust store. If the server or your proxy uses a private CA, add its certificate to the cluster's `caCertificates`, or set NODE_EXTRA_CA_CERTS to a PEM file with it.";
 }
 
+/** The same for a failure that an agent reports, which has only the message of such an error. */
+export function nodeCaFix(reason = ''): string | undefined {
+  const isUnknown = /self.signed certificate|unable to (get (local )?issuer|verify the first) certificate/.test(reason);
+  return isUnknown
+    ? "If the server or the proxy has a private CA, add it to the cluster's `caCertificates`, and deploy."
+    : undefined;
+}
+
 /** The proxies as URLs, and their exceptions; empty if not set. @throws Error for an invalid proxy */
 export function proxyOptions(env: NodeJS.ProcessEnv = process.env) {
   const read = (name: string) =>

@@ -5,7 +5,7 @@ export { type AccessToken, cachedToken } from './cached-token.js';
 export { hexSha256, sha256Of } from './checksum.js';
 export { inTime } from './child-timeout.js';
 export { runWithCodeCache } from './code-cache.js';
-export { privateCaFix, proxyOptions, siteRequest } from './company-network.js';
+export { nodeCaFix, privateCaFix, proxyOptions, siteRequest } from './company-network.js';
 export { counted } from './counted.js';
 export { decodeText, textOf } from './decode-text.js';
 export { type LockHolder, withFileLock } from './file-lock.js';

@@ -1,3 +1,4 @@
+import { nodeCaFix } from '../../../lib/index.js';
 import { type AuditState, duration, ipOf, type Observations } from '../../../schema/index.js';
 import { agentFindings, faultsFor, type ObservedNode, onEachNode } from '../agents.js';
 import type { Check } from '../check.js';
@@ -42,7 +43,7 @@ function unshipped({ machine: { id }, status }: ObservedNode): Problem[] {
     ...about,
     code: 'QRT-AUDIT-UNSHIPPED',
     message: `${pending} bytes of the audit log of ${id} are not shipped: ${failure?.reason ?? 'the destination accepts less than the engine writes'}; ${roomOf(state)}`,
-    fix: 'Bring the destination back. The machine is not destroyed before its log is shipped.',
+    fix: `${nodeCaFix(failure?.reason) ?? 'Bring the destination back.'} The machine is not destroyed before its log is shipped.`,
   };
   const full = {
     ...about,

@@ -1,4 +1,4 @@
-import { counted } from '../../../lib/index.js';
+import { counted, nodeCaFix } from '../../../lib/index.js';
 import { listenerOf, type SnapshotState } from '../../../schema/index.js';
 import { agentFindings } from '../agents.js';
 import type { Check, ClusterObservation } from '../check.js';
@@ -91,7 +91,7 @@ function uncopied({ uncopied: count, copy_failure: failure }: SnapshotState): Pr
       severity: 'error',
       subject: BACKUP,
       message: `${count ? `${count} snapshots have no copy in object storage` : 'the copies cannot be checked'}: ${failure.reason}`,
-      fix: 'Fix the cause. The snapshots stay on the machine while its disk has space, and are copied as soon as that works.',
+      fix: `${nodeCaFix(failure.reason) ?? 'Fix the cause.'} The snapshots stay on the machine while its disk has space, and are copied as soon as that works.`,
     },
   ];
 }

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { nodeCaFix } from '../../../../src/lib/index.js';
 import type { RuntimeConfiguration } from '../../../../src/schema/index.js';
 import { bootstrapped } from '../../../support/agent/bootstrapped.js';
 import { CONFIGURATION } from '../../../support/agent/machine.js';
@@ -37,7 +38,8 @@ test("agent and engine reach a server with the company's CA through its proxy, w
   expect(tunnels().length).toBeGreaterThanOrEqual(2);
 
   await deliver({});
-  expect(await agent.testOutbound({ url })).toEqual({ failure: expect.stringContaining('certificate') });
+  const reply = await agent.testOutbound({ url });
+  expect('failure' in reply && nodeCaFix(reply.failure)).toContain('`caCertificates`');
   await expect(discover()).rejects.toThrow('error checking oidc discovery URL');
   expect(machine.read(machine.home.engineLog)).toContain('certificate signed by unknown authority');
 });
