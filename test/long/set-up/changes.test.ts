@@ -124,7 +124,7 @@ describe.runIf(HAS_RIG)('changes to the set-up, and nights without an operator',
     const [former, next] = [operations, await team.rent('next')];
     team.edit("'jump'", `'${next.address}'`);
     team.edit(keyOf(former), keyOf(next));
-    await team.run(next, "echo 'AllowUsers admin' > /etc/ssh/sshd_config.d/only.conf; systemctl reload ssh");
+    await team.run(next, "echo 'DenyUsers quorate-*' > /etc/ssh/sshd_config.d/only.conf; systemctl reload ssh");
     expect((await team.quorate('deploy', '--auto-approve')).text).toMatch(/QRT-SET-UP: .*cannot log in/);
     await team.run(next, 'rm /etc/ssh/sshd_config.d/only.conf; systemctl reload ssh');
     expect(await team.run(former, `runuser -u ${SERVICE} -- ssh -n ${team.servers[0].address} hostname`)).toBe('one');

@@ -96,9 +96,9 @@ describe.runIf(HAS_RIG && HAS_APT)(
 
     test('a deploy whose service cannot log in says why, and leaves no account', async () => {
       const settings = '/etc/ssh/sshd_config.d/only.conf';
-      await team.run(team.servers[2], `echo 'AllowUsers admin' > ${settings}; systemctl reload ssh`);
+      await team.run(team.servers[2], `echo 'DenyUsers ${SERVICE}' > ${settings}; systemctl reload ssh`);
       expect(await typeTwice('quorate deploy prod --auto-approve', 1)).toMatch(
-        /QRT-SET-UP: .*Permission denied.*AllowUsers/s,
+        /QRT-SET-UP: .*Permission denied.*deny neither/s,
       );
       expect(await team.onAll(`getent passwd ${SERVICE} || true`)).toEqual(['', '', '']);
       await team.run(team.servers[2], `rm ${settings}; systemctl reload ssh`);

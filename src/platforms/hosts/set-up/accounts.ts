@@ -5,6 +5,7 @@ import { quotedWord } from '../../../lib/index.js';
 import { accountName, type Host, reasonOf } from '../../../schema/index.js';
 import { readIdentity } from '../../../state/index.js';
 import type { SetUpContext } from '../../platform.js';
+import { DROP_INS, matchBlock, RELOAD, settingsFile, settingsOf } from './ssh-server.js';
 
 /** Runs `work` with root's shell. @throws QuorateError of {@link HostShell.on} */
 export function onHost<T>(
@@ -54,11 +55,25 @@ else useradd --system --user-group --no-log-init --no-create-home --home-dir ${h
 fi`;
   }
 
+  /** Lets it log in to a server that admits only listed users or groups. */
+  get admit(): string {
+    const { name } = this;
+    return `if ${settingsOf(name)} | grep -qE '^allow(users|groups) '; then
+mkdir -p ${DROP_INS}
+${writeFile(settingsFile(name), matchBlock(name))}
+${RELOAD}
+fi`;
+  }
+
   /** Ends its logins and deletes it with its home, after these commands. Does nothing if it is somebody else's. */
   remove(first: string): string {
     const { name, home } = this;
     return `if ${this.#isForeign}; then exit 0; fi
 ${first}
+if [ -e ${settingsFile(name)} ]; then
+  rm -f ${DROP_INS}/${name}.*
+  if sshd -t; then ${RELOAD}; fi
+fi
 if getent passwd ${name} > /dev/null; then
   loginctl terminate-user ${name} 2> /dev/null || true
   userdel --force ${name}

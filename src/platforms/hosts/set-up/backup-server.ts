@@ -17,8 +17,8 @@ import {
 import type { BackupPlace, DeclaredBackups, SetUpContext } from '../../platform.js';
 import { Account, onHost, warnOfLeftover, writeFile } from './accounts.js';
 import { expiryScript, expiryUnits } from './backup-expiry.js';
+import { DROP_INS, matchBlock, RELOAD, settingsFile, settingsOf } from './ssh-server.js';
 
-const DROP_INS = '/etc/ssh/sshd_config.d';
 const UNITS = '/etc/systemd/system';
 
 /**
@@ -27,10 +27,6 @@ const UNITS = '/etc/systemd/system';
  */
 export const WRITE_ONCE_SFTP =
   'internal-sftp -p open,close,read,write,stat,lstat,fstat,opendir,readdir,realpath,mkdir,hardlink,fsync,limits';
-
-const RELOAD = `for unit in ssh sshd; do
-  if systemctl --quiet is-active $unit.service; then systemctl reload $unit.service; break; fi
-done`;
 
 export function backupServer(context: SetUpContext, server: DeclaredBackups): BackupPlace {
   const user = accountName('backup', context.environment.name);
@@ -56,8 +52,8 @@ async function layoutOf({ environment }: SetUpContext) {
   const copies = copiesDirectory(environment.name);
   const root = dirname(copies);
   // The SSH server reads the key as the account, which cannot enter the directory of the drop-ins on the RHEL family.
-  const [settings, keys] = [`${DROP_INS}/${account.name}.conf`, `${account.home}/.ssh/backup_keys`];
-  const applies = (line: string) => `sshd -T -C user=${account.name},host=node,addr=192.0.2.1 | grep -qixF '${line}'`;
+  const [settings, keys] = [settingsFile(account.name), `${account.home}/.ssh/backup_keys`];
+  const applies = (line: string) => `${settingsOf(account.name)} | grep -qixF '${line}'`;
   const isConfined = `{ ${applies(`chrootdirectory ${root}`)} && ${applies(`forcecommand ${WRITE_ONCE_SFTP}`)}; }`;
   const [programs, timer] = [`/opt/${account.name}`, `${account.name}.timer`];
   return { account, root, copies, settings, keys, isConfined, programs, timer };
@@ -83,8 +79,7 @@ async function installBackupAccount(context: SetUpContext, server: DeclaredBacku
     (await storedCredentials(working, credentials_id)) ?? (await newSshKeyPair(account.name)).privateKey;
   await keepSealCredentials(working, credentials_id, privateKey);
   // Only this block names the file of the key. Without the block, the key opens nothing.
-  const match = `Match User ${account.name}
-  ChrootDirectory ${root}
+  const match = `${matchBlock(account.name)}  ChrootDirectory ${root}
   ForceCommand ${WRITE_ONCE_SFTP}
   AuthenticationMethods publickey
   AuthorizedKeysFile ${keys}
@@ -124,7 +119,8 @@ async function hasBackupAccount(context: SetUpContext, server: DeclaredBackups) 
     ([path, text]) => `echo '${hexSha256(text)}  ${path}' | sha256sum --check --status`,
   );
   const isOwner = `[ "$(stat -c %U ${copies})" = ${account.name} ]`;
-  const conditions = [hasKey, isOwner, isConfined, ...hasFiles, `systemctl --quiet is-active ${timer}`];
+  const isAdmitted = `${settingsOf(account.name)} | grep -qixF 'allowusers ${account.name}'`;
+  const conditions = [hasKey, isOwner, isConfined, isAdmitted, ...hasFiles, `systemctl --quiet is-active ${timer}`];
   const script = `if ${conditions.join(' && ')}; then echo yes; fi`;
   return (await onHost(context, host, (shell) => shell.run('check the backup account', script))) === 'yes\n';
 }
@@ -132,11 +128,10 @@ async function hasBackupAccount(context: SetUpContext, server: DeclaredBackups) 
 /** The copies stay. They go to root, because another account may get the user ID. */
 async function removeBackupAccount(context: SetUpContext, { host }: DeclaredBackups): Promise<void> {
   const { account, copies, keys, programs, timer } = await layoutOf(context);
-  const script = account.remove(`rm -f ${keys} ${DROP_INS}/${account.name}.*
+  const script = account.remove(`rm -f ${keys}
 systemctl --quiet disable --now ${timer} 2> /dev/null || true
 rm -rf ${UNITS}/${timer} ${UNITS}/${account.name}.service ${programs}
 systemctl daemon-reload || true
-if sshd -t; then ${RELOAD}; fi
 [ ! -d ${copies} ] || chown -hR root: ${copies}`);
   await onHost(context, host, (shell) => shell.run('remove the backup account', script));
   context.progress(`${host.address} has no backup account any more; copies of snapshots stay in ${copies}`);

@@ -5,6 +5,7 @@ import { type Host, QuorateError, sshHostKey } from '../../../schema/index.js';
 import type { ServiceFile, ServicePlacement, SetUpContext } from '../../platform.js';
 import { type Account, onHost, writeFile } from './accounts.js';
 import { asUser, textFile } from './directory.js';
+import { DROP_INS } from './ssh-server.js';
 
 type Server = ServicePlacement['servers'][number];
 
@@ -27,6 +28,7 @@ export async function grantAccess(access: Access): Promise<ServiceFile[]> {
   const generate = `cd ${account.home}; mkdir -p .ssh
 [ -s .ssh/id_ed25519 ] || { rm -f .ssh/id_ed25519; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; }`;
   await access.shell.run("generate the service's key", asUser(account.name, generate));
+  await access.shell.run("admit the service's account", account.admit);
   const own = await access.shell.connection();
   const entries = [{ name: OWN_HOST, ip: own.server, port: own.port, keys: [service.host.host_key] }];
   for (const server of service.servers) {
@@ -34,6 +36,7 @@ export async function grantAccess(access: Access): Promise<ServiceFile[]> {
 mkdir -p ${account.home}/.ssh
 ${writeFile(`${account.home}/.ssh/authorized_keys`, `${await authorizedKey(access, server.ip, service.source_address)}\n`)}
 if selinuxenabled 2> /dev/null; then restorecon -R ${account.home}; fi
+${account.admit}
 [ -d /etc/sudoers.d ] || { echo 'sudo is not installed' >&2; exit 1; }
 ${writeFile(sudoersOf(account), `${account.name} ALL=(root) NOPASSWD: ALL\n`, '440')}`;
     await onHost(context, server, async (shell) => {
@@ -78,7 +81,7 @@ function noLogin({ name }: Account, { address }: Host, why: string): QuorateErro
   return new QuorateError(
     'QRT-SET-UP',
     `the service on ${address} cannot log in: ${why}`,
-    `Let ${address} reach the SSH port of every server, and its own. If sshd_config has AllowUsers or AllowGroups, add ${name}. Behind NAT, set \`operationsHost.privateAddress\` to the address that the servers see. Then deploy again.`,
+    `Let ${address} reach the SSH port of every server, and its own. sshd_config must accept a key alone from ${name}, and deny neither that user nor its group. If it has AllowUsers or AllowGroups, add ${name}, or begin the file with "Include ${DROP_INS}/*.conf". Behind NAT, set \`operationsHost.privateAddress\` to the address that the servers see. Then deploy again.`,
   );
 }
 
