@@ -27,8 +27,8 @@ import {
   type SnapshotManifest,
 } from '../schema/index.js';
 import { deniedToOperator, sealAccess, sealEndpoints, settingsOf } from './cluster-seal.js';
-import type { Enclosure } from './enclosure.js';
-import { Isolation, removeAll, type SandboxPaths } from './isolation.js';
+import { type Enclosure, SPACE_FACTOR } from './enclosure.js';
+import { assertFreeIn, Isolation, removeAll, type SandboxPaths } from './isolation.js';
 import { stopLeftoverNetwork } from './network/network.js';
 import { NotServing, Sandbox, type SandboxSettings } from './sandbox.js';
 
@@ -186,6 +186,7 @@ async function openLocally(
     const given = await sealAccess(environment, seal, manifest, paths.keys);
     const settings: CopyHost['settings'] = ({ plugins }) => settingsOf(seal, given, plugins);
     for (const path of [paths.dir, paths.sockets]) await mkdir(path, { recursive: true, mode: 0o700 });
+    await assertFreeIn(paths.dir, SPACE_FACTOR * manifest.size, 'Free that much disk space, and try again.');
     const enclosure = await Isolation.open(paths, [...sealEndpoints(seal), ...(given.servers ?? [])], settings(engine));
     return { enclosure, settings, denied: (cause) => deniedToOperator(seal, cause) };
   } catch (error) {

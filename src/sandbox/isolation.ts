@@ -107,14 +107,8 @@ export class Isolation implements Enclosure {
   }
 
   /** @throws QuorateError `QRT-DISK-FULL` unless this many bytes are free */
-  async assertFree(bytes: number): Promise<void> {
-    const { bavail, bsize } = await statfs(this.paths.dir);
-    if (bavail * bsize >= bytes) return;
-    throw new QuorateError(
-      'QRT-DISK-FULL',
-      `the copy needs ${sizeIn(bytes, 'MB')}, and ${tmpdir()} has ${sizeIn(bavail * bsize, 'MB', Math.floor)}`,
-      'Set TMPDIR to a directory with more disk space.',
-    );
+  assertFree(bytes: number): Promise<void> {
+    return assertFreeIn(this.paths.dir, bytes, 'Set TMPDIR to a directory with more disk space.');
   }
 
   async stop(): Promise<void> {
@@ -228,4 +222,12 @@ async function removeAbandoned(parent: string): Promise<void> {
     const isStarting = !existsSync(owner) && Date.now() - found.mtimeMs < ABANDONED_MS;
     if (!isStarting && (await readLivePid(owner)) === null) await removeAll([path]);
   }
+}
+
+/** @throws QuorateError `QRT-DISK-FULL` unless this many bytes are free for a copy in this directory */
+export async function assertFreeIn(dir: string, bytes: number, fix: string): Promise<void> {
+  const { bavail, bsize } = await statfs(dir);
+  if (bavail * bsize >= bytes) return;
+  const free = sizeIn(bavail * bsize, 'MB', Math.floor);
+  throw new QuorateError('QRT-DISK-FULL', `the copy needs ${sizeIn(bytes, 'MB')}, and ${dir} has ${free}`, fix);
 }

@@ -56,7 +56,7 @@ export function withCopy<T>(
   });
 }
 
-/** Makes the attempt on the local host, and on a machine if the local host lacks a sandbox, the seal or the engine. */
+/** Makes the attempt on the local host, and on a machine if the local host lacks a sandbox, disk space, the seal or the engine. */
 export async function placed<T>(
   ctx: StepContext,
   environment: Environment,
@@ -79,7 +79,7 @@ export async function placed<T>(
   } catch (error) {
     // Often only the machines have a route to the key service.
     const lacksRoute = error instanceof NotServing && sealEndpoints(seal).length > 0;
-    if (hasUsedSeal || !(lacksRoute || hasCode(error, ...NO_COPY))) throw error;
+    if (hasUsedSeal || !(lacksRoute || hasCode(error, 'QRT-DISK-FULL', ...NO_COPY))) throw error;
     return await onMachine(ctx, environment, placement, error as QuorateError, attempt);
   }
 }

@@ -62,6 +62,7 @@ async function tried(fails: typeof world.fails, isRequired = false): Promise<str
 test.each([
   ['here when it can', {}, 'here'],
   ['on a machine without a local sandbox', { probe: error('QRT-FENCE') }, 'a'],
+  ['on a machine without disk space here', { seal: error('QRT-DISK-FULL') }, 'a'],
   ['on a machine without a route to the seal', { seal: new NotServing('no route') }, 'a'],
   ['on the next machine when one is not isolated', { probe: error('QRT-FENCE'), a: error('QRT-TRIAL-MACHINE') }, 'b'],
 ])('the trial runs %s', async (_, fails, host) => {
