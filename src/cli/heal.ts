@@ -8,6 +8,7 @@ import { assertReadableBy, serviceOf, writeService } from '../operations/heal/se
 import { hostingOf } from '../operations/reboot/reboot.js';
 import {
   defaultFormat,
+  ping,
   postTest,
   readUrl,
   UNKNOWN_CA,
@@ -93,7 +94,7 @@ export function healCommand(io: CommandIO = processIO): Command {
     .addOption(ofRoutine('--drill-now', 'a drill that is due may directly follow the start').default(false).hideHelp())
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addOption(
-      new Option('--check', 'only test the access to every node, and the webhook')
+      new Option('--check', 'only test the access to every node, the webhook and the heartbeat')
         .default(false)
         .conflicts(['install', 'watch']),
     )
@@ -128,7 +129,7 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   // A running service has to outlast a store that is down.
   if (reboot && !options.watch) await hostingOf(environment);
   if (options.install) return await install(io, environment, options, webhook);
-  if (options.check) return await check(io, environment, webhook);
+  if (options.check) return await check(io, environment, webhook, heartbeat);
   const rules = {
     unseal,
     fromCopy,
@@ -150,7 +151,12 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
 }
 
 /** @throws QuorateError `QRT-UNREACHABLE`, `QRT-NOTIFY` */
-async function check({ note }: CommandIO, environment: Environment, webhook: Webhook | undefined): Promise<number> {
+async function check(
+  { note }: CommandIO,
+  environment: Environment,
+  webhook: Webhook | undefined,
+  heartbeat: string | undefined,
+): Promise<number> {
   const status = await readStatus(environment);
   if (!status) throw notDeployed(environment);
   const silent = status.nodes.filter(({ state }) => state === 'unknown').map(({ id }) => id);
@@ -159,11 +165,13 @@ async function check({ note }: CommandIO, environment: Environment, webhook: Web
     throw new QuorateError('QRT-UNREACHABLE', `there is no answer from ${silent.join(', ')}`, causes);
   }
   note(`${environment.name}: the state of all ${status.nodes.length} nodes is known`);
-  if (!webhook) return EXIT.done;
-  const failure = await postTest(webhook, environment.name);
-  if (failure !== null)
-    throw new QuorateError('QRT-NOTIFY', `the webhook did not accept a test message (${failure})`, fixOf(failure));
-  note('the webhook accepted a test message');
+  const accepted = (recipient: string, what: string, failure: string | null) => {
+    if (failure !== null)
+      throw new QuorateError('QRT-NOTIFY', `${recipient} did not accept ${what} (${failure})`, fixOf(failure));
+    note(`${recipient} accepted ${what}`);
+  };
+  if (webhook) accepted('the webhook', 'a test message', await postTest(webhook, environment.name));
+  if (heartbeat) accepted('the heartbeat monitor', 'a request', await ping(heartbeat));
   return EXIT.done;
 }
 

@@ -11,7 +11,7 @@ import {
   type SetUpContext,
   setUpOfResources,
 } from '../../platforms/index.js';
-import { QuorateError, reasonOf } from '../../schema/index.js';
+import { QuorateError } from '../../schema/index.js';
 import { NETWORK_FILE } from '../../terraform/stack-network.js';
 import { outputOf } from '../../terraform/synthesis.js';
 import { recordServiceUrl } from '../backup/records.js';
@@ -66,8 +66,9 @@ export async function hasService(context: SetUpContext, service: HostedService):
 }
 
 /** Tests and starts the installed service, once the store has moved. @throws QuorateError `QRT-SET-UP` */
-export async function startService({ progress, warn }: SetUpContext, service: Service, machine: ServiceMachine) {
-  const { environment, webhook_id, webhook_format, copies, drill_days } = service;
+export async function startService({ progress }: SetUpContext, service: Service, machine: ServiceMachine) {
+  const { environment, webhook_id, webhook_format, heartbeat_id, copies, drill_days } = service;
+  const network = [service.proxy, service.ca_certificates].filter(Boolean);
   const check = ['heal', environment, '--check'];
   // It was stopped for new programs, and is needed most when the check fails.
   await machine.resume();
@@ -75,7 +76,11 @@ export async function startService({ progress, warn }: SetUpContext, service: Se
   await machine.run(check);
   if (webhook_id !== null) {
     const post = async () => progress(await machine.run([...check, ...webhookOptions(service)]));
-    await machine.once('webhook-tested', [webhook_id, webhook_format], post);
+    await machine.once('webhook-tested', [webhook_id, webhook_format, ...network], post);
+  }
+  if (heartbeat_id !== null) {
+    const ping = async () => progress(await machine.run([...check, ...urlOption(service, 'heartbeat', heartbeat_id)]));
+    await machine.once('heartbeat-tested', [heartbeat_id, ...network], ping);
   }
   if (copies !== null && drill_days > 0) {
     const drill = async () => {
@@ -83,9 +88,7 @@ export async function startService({ progress, warn }: SetUpContext, service: Se
       await machine.run(['drill', 'restore', environment, '--from-copy']);
       progress('the copy was restored');
     };
-    await machine
-      .once('copy-restored', copies, drill)
-      .catch((error: unknown) => warn('QRT-DRILL-FAILED: no copy of a snapshot was restored', reasonOf(error)));
+    await machine.once('copy-restored', [copies, ...network], drill);
   }
   await machine.restart();
   progress(`the service runs on ${machine.name}`);

@@ -11,6 +11,7 @@ import { assertCurrentStore, type Environment } from '../../environment/index.js
 import { namesCertificateDue } from '../../operations/certificates/names-certificate.js';
 import { assertBucketVerified, verifyBucket } from '../../operations/deploy/bucket-protection.js';
 import { convergeCluster } from '../../operations/deploy/converge.js';
+import { assertFirstCopy } from '../../operations/deploy/first-copy.js';
 import {
   namespaceRiskToPlan,
   observeForPlan,
@@ -188,6 +189,7 @@ async function apply(
     await keepFor(environment, progress);
     // In a rolling replacement, no new agent was running before.
     if (!isVerified) await assertBucketVerified(environment, config, prior, progress);
+    await assertFirstCopy(environment, config, prior, { signal, progress });
     return { cluster_id: clusterIdOf(observation, config), ...unplanned(planned) };
   } finally {
     if (!signal.aborted) await claimMembers(environment, config);
