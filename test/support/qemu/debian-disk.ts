@@ -11,6 +11,8 @@ export interface Flavour {
   readonly packages: readonly string[];
   /** Contents by path, relative to the root. */
   readonly files: Readonly<Record<string, string>>;
+  /** A relative of Debian, which boots with its AppArmor profiles. @default Debian 12, without them */
+  readonly relative?: { readonly suite: string; readonly mirror: string; readonly kernel: string };
 }
 
 /** Paths of what a virtual machine boots from. QEMU loads the kernel: there is no boot loader. */
@@ -19,6 +21,8 @@ export interface BootDisk {
   readonly initrd: string;
   readonly file: string;
   readonly format: 'raw' | 'qcow2';
+  /** @default false */
+  readonly loadsProfiles?: boolean;
 }
 
 const PARTITION = '5d0c7a52-3b1e-4f0a-9c66-0d1e2f3a4b5c';
@@ -43,38 +47,54 @@ const CLOUD = {
   hooks: ['chroot "$1" systemctl enable systemd-networkd systemd-resolved', 'rm "$1"/etc/ssh/ssh_host_*'],
 };
 
-/** The stock disk of a cloud. It is made from Debian's packages once, as root, and kept in the user's cache. */
-export async function debianDisk(flavour: Flavour): Promise<BootDisk> {
+const ONLY_IN_DEBIAN = [
+  'linux-image-cloud-amd64',
+  'libnss-myhostname',
+  'cloud-initramfs-growroot',
+  'unattended-upgrades',
+];
+
+/**
+ * The stock disk of a cloud. It is made from the system's packages once, as root, and kept in the user's cache.
+ *
+ * @param keys creates the options with which mmdebstrap trusts the mirror, in the draft that it is given
+ */
+export async function debianDisk(flavour: Flavour, keys?: (draft: string) => Promise<string[]>): Promise<BootDisk> {
   const disks = join(cacheDirectory(), 'test-disks');
   const dir = join(disks, digestOf({ CLOUD, flavour }).slice(-16));
-  if (existsSync(dir)) return diskIn(dir);
+  const disk = { ...diskIn(dir), loadsProfiles: flavour.relative !== undefined };
+  if (existsSync(dir)) return disk;
   process.stdout.write("Making a disk of Debian's cloud image (some minutes, once)\n");
   await mkdir(disks, { recursive: true });
   await removeAbandonedDrafts(disks);
   const draft = await draftOf(dir);
   const root = join(draft, 'root');
   await mkdir(root, { recursive: true });
-  await install(root, flavour);
+  await install(root, flavour, (await keys?.(await draftOf(dir))) ?? []);
   await pack(root, diskIn(draft));
   await rm(root, { recursive: true });
   await rename(draft, dir).catch((error: unknown) => {
     // Another test may have made it meanwhile.
     if (!existsSync(dir)) throw error;
   });
-  return diskIn(dir);
+  return disk;
 }
 
 function diskIn(dir: string): BootDisk {
   return { kernel: join(dir, 'kernel'), initrd: join(dir, 'initrd'), file: join(dir, 'disk'), format: 'raw' };
 }
 
-async function install(root: string, flavour: Flavour): Promise<void> {
+async function install(root: string, flavour: Flavour, keys: readonly string[]): Promise<void> {
+  const { relative } = flavour;
+  const packages = relative
+    ? [relative.kernel, ...CLOUD.packages.filter((name) => !ONLY_IN_DEBIAN.includes(name))]
+    : CLOUD.packages;
   // With mounts of its own, so that a killed run leaves no /dev or /proc mounted in its draft.
   await execa('unshare', [
-    ...['--mount', 'mmdebstrap', '--variant=minbase'],
-    `--include=${[...CLOUD.packages, ...flavour.packages].join(',')}`,
+    ...['--mount', 'mmdebstrap', '--variant=minbase', ...keys],
+    `--include=${[...packages, ...flavour.packages].join(',')}`,
     ...CLOUD.hooks.map((hook) => `--customize-hook=${hook}`),
-    ...[CLOUD.suite, root],
+    ...(relative ? [relative.suite, root, relative.mirror] : [CLOUD.suite, root]),
   ]);
   for (const [path, content] of Object.entries({ ...CLOUD.files, ...flavour.files })) {
     await mkdir(dirname(join(root, path)), { recursive: true });

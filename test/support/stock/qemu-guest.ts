@@ -4,18 +4,16 @@ import { type Guest, type GuestRequest, writeSeed } from './guest.js';
 import { BRIDGE, macOf } from './network.js';
 import { stockDisk } from './systems.js';
 
-/** Stock Debian 12 with a kernel of its own, or an uploaded disk. It finds its user data on a drive with the label `cidata`. */
+/** A stock system with a kernel of its own, or an uploaded disk. It finds its user data on a drive with the label `cidata`. */
 export async function qemuGuest(request: GuestRequest): Promise<Guest> {
   const { home, address, network } = request;
   const isOwn = request.image.endsWith('.qcow2');
-  if (request.image !== 'debian-12' && !isOwn)
-    throw new Error(`virtual machines have debian-12 only, received ${request.image}`);
   const tap = `tap${address.split('.')[3]}`;
   const seed = join(home, 'seed');
   await writeSeed(seed, request);
   const machine = new VirtualMachine({
     dir: home,
-    image: isOwn ? { file: request.image, format: 'qcow2' } : await stockDisk(),
+    image: isOwn ? { file: request.image, format: 'qcow2' } : await stockDisk(request.image),
     gibibytes: 10,
     network,
     system: { manufacturer: 'QEMU' },

@@ -48,9 +48,16 @@ const OF_GOOGLE = {
   ],
 };
 
-/** The disk of a virtual machine: Debian 12 with cloud-init. */
-export const stockDisk = (): Promise<BootDisk> =>
-  debianDisk({ packages: ['cloud-init', 'cloud-guest-utils', 'dbus'], files: {} });
+const WITH_A_KERNEL = { packages: ['cloud-init', 'cloud-guest-utils', 'dbus'], files: {} };
+
+/** The disk of a virtual machine with cloud-init. */
+export function stockDisk(image: string = 'debian-12'): Promise<BootDisk> {
+  if (image === 'debian-12') return debianDisk(WITH_A_KERNEL);
+  if (image !== 'ubuntu-24.04') throw new Error(`virtual machines have debian-12 or ubuntu-24.04, received ${image}`);
+  const packages = [...WITH_A_KERNEL.packages, 'apt', 'lsb-release', 'initramfs-tools', 'procps', 'nftables'];
+  const relative = { suite: 'noble', mirror: UBUNTU.join(), kernel: 'linux-image-virtual' };
+  return debianDisk({ packages, files: {}, relative }, async (draft) => [`--keyring=${await ubuntuKeyring(draft)}`]);
+}
 
 /** The directory with a stock system that was never booted. It is made once, as root, and kept in the user's cache. */
 export async function stockRoot(image: Image): Promise<string> {

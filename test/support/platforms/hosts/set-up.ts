@@ -10,17 +10,18 @@ export const COPIES = '/srv/quorate-backup/prod/snapshots';
 /** Has `store` and `state`. */
 export const SHARED = '/srv/quorate-store/prod';
 
-/** The first of the three commands, with the jump host as the operations host. */
+/** The first of the three commands, by default with the jump host as the operations host. */
 export async function initWithSetUp(
   team: Team,
   backup: Server,
   webhook: string,
   more: readonly string[] = [],
+  operations = 'jump',
 ): Promise<void> {
   // The operators cannot download it.
   await acquireOpenTofu();
   const url = fileOf(team, 'url', `${webhook}\r\n`);
-  const options = ['--ops', 'jump', '--backup', backup.address, '--webhook-file', url, '--heartbeat-file', url];
+  const options = ['--ops', operations, '--backup', backup.address, '--webhook-file', url, '--heartbeat-file', url];
   await team.init(undefined, [...options, '--unseal', ...more]);
   [team.isShared, team.directory] = [true, SHARED];
 }

@@ -1,0 +1,73 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { NEWEST_TESTED } from '../../../src/schema/index.js';
+import { harden, settingsForOthers } from '../../support/platforms/hosts/hardening.js';
+import { footprintOf, type Server } from '../../support/platforms/hosts/servers.js';
+import { COPIES, initWithSetUp } from '../../support/platforms/hosts/set-up.js';
+import { Team } from '../../support/platforms/hosts/team.js';
+import { HAS_RIG } from '../../support/stock/rig.js';
+import { listenForWebhook } from '../../support/webhook.js';
+
+const timeout = 900_000;
+
+describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu 24.04", { timeout }, () => {
+  let team: Team;
+  let operations: Server;
+  let backup: Server;
+  let all: Server[];
+  let settings: string[];
+  let webhook: Awaited<ReturnType<typeof listenForWebhook>>;
+  const currentSettings = () => Promise.all(all.map((server) => settingsForOthers(team, server)));
+  const failedDeploy = async () => {
+    const { exitCode, text } = await team.quorate('deploy', '--auto-approve');
+    expect(exitCode, text).toBe(1);
+    return text;
+  };
+
+  beforeAll(async () => {
+    team = await Team.start('nspawn', [NEWEST_TESTED.openbao], ['debian-13', 'ubuntu-24.04', 'debian-13']);
+    operations = await team.rent('operations', 'debian-13');
+    backup = await team.rent('backup', 'ubuntu-24.04');
+    all = [...team.servers, operations, backup];
+    for (const server of all) await harden(team, server);
+    settings = await currentSettings();
+    webhook = await listenForWebhook(team.rig.operator);
+    await initWithSetUp(team, backup, webhook.url, [], operations.address);
+  }, timeout);
+  afterAll(async () => {
+    webhook?.close();
+    await team?.stop();
+  });
+
+  test('a deploy fails if one node cannot reach the backup server, and names it', async () => {
+    const [, , three] = team.servers;
+    await team.run(three, `ip route add prohibit ${backup.address}`);
+    const text = await failedDeploy().finally(() => team.run(three, `ip route del prohibit ${backup.address}`));
+    expect(text).toMatch(/QRT-SNAPSHOT-STORAGE: c-\w+ could not store a copy.*EACCES.*must reach port 22/s);
+  });
+
+  test('the next one fails if the service cannot restore a copy', async () => {
+    await team.run(operations, `ip route add prohibit ${backup.address}`);
+    const text = await failedDeploy().finally(() => team.run(operations, `ip route del prohibit ${backup.address}`));
+    expect(text).toMatch(/QRT-SET-UP: `quorate drill restore prod --from-copy` failed.*EACCES/s);
+  });
+
+  test('then every part has done its job, and no setting has changed for other accounts', async () => {
+    expect(await team.deploy()).toMatch(/the copy was restored.*the service runs/s);
+    expect(webhook.posts).toMatchObject([{ event: 'test' }]);
+    expect(webhook.pings).toBeGreaterThan(0);
+    expect(await team.run(backup, `find ${COPIES} -type f`)).toContain('.snap');
+    expect(settings).toEqual(Array(5).fill(expect.stringMatching(/^allowusers admin$.*noexec/ms)));
+    expect(await currentSettings()).toEqual(settings);
+    expect(await team.succeeds(team.lab, 'deploy', '--auto-approve', '--json')).toContain('"nothing"');
+  });
+
+  test('destroy takes its settings off the SSH servers', async () => {
+    const ours = () => Promise.all(all.map((server) => team.run(server, "find /etc/ssh -name 'quorate*'")));
+    expect(await ours()).not.toContain('');
+    team.edit('deletionProtection: true', 'deletionProtection: false');
+    await team.deploy();
+    await team.succeeds(team.lab, 'destroy', '--auto-approve');
+    expect(await ours()).toEqual(Array(5).fill(''));
+    for (const server of team.servers) expect(await footprintOf(team.rig, server)).toBe(team.footprints.get(server));
+  });
+});
