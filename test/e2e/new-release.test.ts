@@ -6,6 +6,7 @@ import { acquireEngine } from '../../src/engine/index.js';
 import { recordCommand } from '../runner/commands.js';
 import { Mirror } from '../support/engine/acquire/mirror.js';
 import { sha256 } from '../support/engine/acquire/release-site.js';
+import { EVERYTHING } from '../support/everything.js';
 import { Project, pack } from '../support/package/project.js';
 
 const OLD = '2.7.1';
@@ -113,41 +114,58 @@ describe('a project made from the archive, and a release that the package has ne
     expect(text).toMatch(/is now in quorate\.lock\.json.*needs Platform\.hosts/s);
   });
 
-  test('the first deploy locks the release for all architectures', async () => {
-    expect(await succeeding(`deploy ${lab} --auto-approve`)).toContain('is now in quorate.lock.json: commit it');
-    expect(JSON.parse(read('quorate.lock.json')).engines).toMatchObject([
-      { version: OLD, platform: 'linux_amd64' },
-      { version: OLD, platform: 'linux_arm64' },
-    ]);
-    expect(await succeeding(`status ${lab}`)).not.toContain('upgrade');
-  });
+  if (EVERYTHING) labIsUpgraded();
+  else
+    test('`engine add` locks a release of the mirror for all architectures', async () => {
+      await mirror.openbao(NEW, { amd64: await programOf(NEW), arm64: Buffer.from('for another processor, newer') });
+      await succeeding('engine news openbao');
+      await succeeding(`engine add openbao@${NEW}`);
+      project.edit('stacks/lab.ts', `openbao('${OLD}')`, `openbao('${NEW}')`);
+      expect(JSON.parse(read('quorate.lock.json')).engines).toMatchObject([
+        { version: NEW, platform: 'linux_amd64' },
+        { version: NEW, platform: 'linux_arm64' },
+      ]);
+    });
 
-  test('the lab is upgraded by typing only what status prints, after a trial on a copy', async () => {
-    await mirror.openbao(NEW, { amd64: await programOf(NEW), arm64: Buffer.from('for another processor, newer') });
-    await succeeding('engine news openbao');
-    const stack = read('stacks/lab.ts');
-    const commands = [...(await succeeding(`status ${lab}`)).matchAll(/`([^`]+)`/g)].map(([, command = '']) => command);
-    expect(commands).toHaveLength(2);
+  function labIsUpgraded(): void {
+    test('the first deploy locks the release for all architectures', async () => {
+      expect(await succeeding(`deploy ${lab} --auto-approve`)).toContain('is now in quorate.lock.json: commit it');
+      expect(JSON.parse(read('quorate.lock.json')).engines).toMatchObject([
+        { version: OLD, platform: 'linux_amd64' },
+        { version: OLD, platform: 'linux_arm64' },
+      ]);
+      expect(await succeeding(`status ${lab}`)).not.toContain('upgrade');
+    });
 
-    expect(await type(commands[0] ?? '')).toContain(`openbao@${OLD} → openbao@${NEW}, changed in stacks/lab.ts:13`);
-    expect(read('stacks/lab.ts')).toBe(stack.replace(`openbao('${OLD}')`, `openbao('${NEW}')`));
-    expect(await succeeding(`status ${lab}`)).toContain(`healthy, openbao ${OLD}`);
+    test('the lab is upgraded by typing only what status prints, after a trial on a copy', async () => {
+      await mirror.openbao(NEW, { amd64: await programOf(NEW), arm64: Buffer.from('for another processor, newer') });
+      await succeeding('engine news openbao');
+      const stack = read('stacks/lab.ts');
+      const commands = [...(await succeeding(`status ${lab}`)).matchAll(/`([^`]+)`/g)].map(
+        ([, command = '']) => command,
+      );
+      expect(commands).toHaveLength(2);
 
-    expect(await type(commands[1] ?? '')).toContain(`openbao ${NEW} is active on the copy`);
-    const status = await succeeding(`status ${lab}`);
-    expect(status).toMatch(new RegExp(`healthy, openbao ${NEW}.*\n.*3 voters`));
-    expect(status).not.toContain('upgrade');
-  });
+      expect(await type(commands[0] ?? '')).toContain(`openbao@${OLD} → openbao@${NEW}, changed in stacks/lab.ts:13`);
+      expect(read('stacks/lab.ts')).toBe(stack.replace(`openbao('${OLD}')`, `openbao('${NEW}')`));
+      expect(await succeeding(`status ${lab}`)).toContain(`healthy, openbao ${OLD}`);
 
-  test('a later package that knows the release replaces no machine, and needs no network', async () => {
-    const file = path.join(installed, 'dist/assets/engines/lock.json');
-    const forgetful = readFileSync(file);
-    writeFileSync(file, shippedLock);
-    mirror.asked.length = 0;
-    // It exits with 0 only for an empty plan.
-    await succeeding(`diff ${lab}`).finally(() => writeFileSync(file, forgetful));
-    expect(mirror.asked).toEqual([]);
-  });
+      expect(await type(commands[1] ?? '')).toContain(`openbao ${NEW} is active on the copy`);
+      const status = await succeeding(`status ${lab}`);
+      expect(status).toMatch(new RegExp(`healthy, openbao ${NEW}.*\n.*3 voters`));
+      expect(status).not.toContain('upgrade');
+    });
+
+    test('a later package that knows the release replaces no machine, and needs no network', async () => {
+      const file = path.join(installed, 'dist/assets/engines/lock.json');
+      const forgetful = readFileSync(file);
+      writeFileSync(file, shippedLock);
+      mirror.asked.length = 0;
+      // It exits with 0 only for an empty plan.
+      await succeeding(`diff ${lab}`).finally(() => writeFileSync(file, forgetful));
+      expect(mirror.asked).toEqual([]);
+    });
+  }
 
   test('a plugin by name and version is locked, carried to an offline site, and baked into the image', async () => {
     await mirror.plugin('kms-aws', 'v0.1.1', { amd64: PLUGIN });

@@ -56,7 +56,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/sick/balancer', 'openbao'],
     ['long/sick/faults', 'openbao'],
   ],
-  packages: [['e2e/hcl']],
+  packages: [['e2e/hcl'], ['e2e/new-release', 'openbao']],
   parts: [
     ['e2e/parts/agent/azure-seal'],
     ['e2e/parts/agent/cloud'],

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ENGINE, NEW, OLD } from '../support/labs/engine.js';
-import { labOnMac } from '../support/mac/lab.js';
-import { HAS_MAC } from '../support/mac.js';
+import { ENGINE, NEW, OLD } from '../../support/labs/engine.js';
+import { labOnMac } from '../../support/mac/lab.js';
+import { HAS_MAC } from '../../support/mac.js';
 
 const { lab, quorate } = labOnMac([OLD.QUORATE_LAB_ENGINE, NEW.QUORATE_LAB_ENGINE]);
 const client = (...args: string[]) => quorate('exec', '--', ENGINE.name === 'vault' ? 'vault' : 'bao', ...args);

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Lab } from '../support/labs/lab.js';
-import { NEWEST } from '../support/labs/newest.js';
+import { Lab } from '../../support/labs/lab.js';
+import { NEWEST } from '../../support/labs/newest.js';
 
 test.runIf(NEWEST.every(Boolean))('a lab is deployed with the newest Node.js and Terraform', async () => {
   const lab = Lab.create({ label: 'newest', variables: { PATH: [...NEWEST, process.env['PATH']].join(':') } });
