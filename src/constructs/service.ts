@@ -19,7 +19,7 @@ export interface ServiceProps {
   readonly heartbeatId?: string;
   /** When servers are rebooted if an update needs it, in UTC: `'02:00-05:00'`. @default never */
   readonly rebootWindow?: string;
-  /** Days between restore drills, up to 366; 0 for none. @default 7, or 0 with Shamir */
+  /** Days between restore drills, up to 366; 0 for none. @default 7, or 0 with Shamir or PKCS#11 */
   readonly drillDays?: number;
   /** Whether the service unseals the cluster after all servers have lost power. Needs `Seal.peers()`. @default false */
   readonly unseal?: boolean;
@@ -66,7 +66,7 @@ export function declareService(
     webhookFormat: props.webhookFormat ?? null,
     heartbeatId: secretName(`${option}.heartbeatId`, props.heartbeatId),
     rebootWindow: checked('operationsHost.rebootWindow', timeWindow.nullable(), props.rebootWindow ?? null),
-    drillDays: props.drillDays ?? (snapshots && seal?.type !== 'shamir' ? 7 : 0),
+    drillDays: props.drillDays ?? (snapshots && seal?.type !== 'shamir' && seal?.type !== 'pkcs11' ? 7 : 0),
     unseal: props.unseal ?? false,
   });
   pinned(service, 'service').addOverride('depends_on', ['quorate_cluster.cluster']);

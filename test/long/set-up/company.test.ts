@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NEWEST_TESTED } from '../../../src/schema/index.js';
+import { Authority } from '../../support/engine/authority.js';
+import { startTinyproxy } from '../../support/lib/company.js';
 import { harden, settingsForOthers } from '../../support/platforms/hosts/hardening.js';
 import { footprintOf, type Server } from '../../support/platforms/hosts/servers.js';
 import { COPIES, initWithSetUp } from '../../support/platforms/hosts/set-up.js';
@@ -15,6 +17,8 @@ describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu
   let backup: Server;
   let all: Server[];
   let settings: string[];
+  let ca: string;
+  let proxy: Awaited<ReturnType<typeof startTinyproxy>>;
   let webhook: Awaited<ReturnType<typeof listenForWebhook>>;
   const currentSettings = () => Promise.all(all.map((server) => settingsForOthers(team, server)));
   const failedDeploy = async () => {
@@ -30,11 +34,19 @@ describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu
     all = [...team.servers, operations, backup];
     for (const server of all) await harden(team, server);
     settings = await currentSettings();
-    webhook = await listenForWebhook(team.rig.operator);
+    const { operator } = team.rig;
+    const authority = await Authority.create('Company');
+    ca = authority.pem;
+    webhook = await listenForWebhook(operator, 0, authority);
+    proxy = await startTinyproxy(operator, team.lab.home);
+    const webhookPort = new URL(webhook.url).port;
+    await team.run(operations, `ip rule add to ${operator} ipproto tcp dport ${webhookPort} prohibit`);
     await initWithSetUp(team, backup, webhook.url, [], operations.address);
+    team.edit('nodes: 3,', `nodes: 3, proxy: { url: '${proxy.url}' },`);
   }, timeout);
   afterAll(async () => {
     webhook?.close();
+    proxy?.stop();
     await team?.stop();
   });
 
@@ -43,6 +55,11 @@ describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu
     await team.run(three, `ip route add prohibit ${backup.address}`);
     const text = await failedDeploy().finally(() => team.run(three, `ip route del prohibit ${backup.address}`));
     expect(text).toMatch(/QRT-SNAPSHOT-STORAGE: c-\w+ could not store a copy.*EACCES.*must reach port 22/s);
+  });
+
+  test("the next one fails if the service does not trust the webhook's CA, and names the option", async () => {
+    expect(await failedDeploy()).toMatch(/QRT-NOTIFY: .*a CA that is not trusted.*`caCertificates`/s);
+    team.edit('nodes: 3,', `nodes: 3, caCertificates: ${JSON.stringify(ca)},`);
   });
 
   test('the next one fails if the service cannot restore a copy', async () => {
@@ -54,6 +71,7 @@ describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu
   test('then every part has done its job, and no setting has changed for other accounts', async () => {
     expect(await team.deploy()).toMatch(/the copy was restored.*the service runs/s);
     expect(webhook.posts).toMatchObject([{ event: 'test' }]);
+    expect(proxy.tunnels()).toContain(new URL(webhook.url).host);
     expect(webhook.pings).toBeGreaterThan(0);
     expect(await team.run(backup, `find ${COPIES} -type f`)).toContain('.snap');
     expect(settings).toEqual(Array(5).fill(expect.stringMatching(/^allowusers admin$.*noexec/ms)));

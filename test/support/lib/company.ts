@@ -31,25 +31,42 @@ export async function companyNetwork(answer: RequestListener = (_, response) => 
     pipeline(client, connect(port, '127.0.0.1'), client, () => undefined);
   });
   const upstream = await listening(gateway);
-  const probe = createProbe();
-  const proxyPort = await listening(probe);
-  await once(probe.close(), 'close');
-
-  const [configuration, caFile] = [join(dir, 'tinyproxy.conf'), join(dir, 'ca.pem')];
-  writeFileSync(configuration, `Listen 127.0.0.1\nPort ${proxyPort}\nUpstream http 127.0.0.1:${upstream} "${NAME}"\n`);
+  const proxy = await startTinyproxy('127.0.0.1', dir, `Upstream http 127.0.0.1:${upstream} "${NAME}"`);
+  onTestFinished(proxy.stop);
+  const caFile = join(dir, 'ca.pem');
   writeFileSync(caFile, authority.pem);
-  const proxy = spawn('tinyproxy', ['-d', '-c', configuration], { stdio: ['ignore', 'pipe', 'inherit'] });
-  onTestFinished(() => void proxy.kill('SIGKILL'));
-  let log = '';
-  proxy.stdout.on('data', (text) => (log += text));
-  await until('Tinyproxy listens', async () => log.includes('Accepting connections') || { not: log }, 20_000);
   return {
-    proxy: `http://127.0.0.1:${proxyPort}`,
+    proxy: proxy.url,
     ca: authority.pem,
     caFile,
     url: `https://${NAME}`,
     /** The same server on 127.0.0.1. */
     port,
+    tunnels: proxy.tunnels,
+  };
+}
+
+/** Starts it on a free port of this address. @param more lines for its configuration, which is written to `dir` */
+export async function startTinyproxy(address: string, dir: string, more = '') {
+  const probe = createProbe();
+  await once(probe.listen(0, address), 'listening');
+  const { port } = probe.address() as AddressInfo;
+  await once(probe.close(), 'close');
+  const configuration = join(dir, 'tinyproxy.conf');
+  writeFileSync(configuration, `Listen ${address}\nPort ${port}\n${more}\n`);
+  const proxy = spawn('tinyproxy', ['-d', '-c', configuration], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const stop = () => void proxy.kill('SIGKILL');
+  let log = '';
+  proxy.stdout.on('data', (text) => (log += text));
+  await until('Tinyproxy listens', async () => log.includes('Accepting connections') || { not: log }, 20_000).catch(
+    (error: unknown) => {
+      stop();
+      throw error;
+    },
+  );
+  return {
+    url: `http://${address}:${port}`,
+    stop,
     /** The destinations that the proxy was asked for. */
     tunnels: () => [...log.matchAll(/: CONNECT (\S+) HTTP/g)].map(([, destination]) => destination),
   };
