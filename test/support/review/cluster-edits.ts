@@ -169,10 +169,10 @@ export const CLUSTER_EDITS: readonly Case[] = [
   ['proxy', {}, { proxy }, WEAKER, WEAKER],
   ['proxy.url', { proxy }, { proxy: { url: 'http://other.example' } }, WEAKER, WEAKER],
   ['proxy.except', { proxy }, { proxy: { ...proxy, except: ['.example'] } }, WEAKER, WEAKER],
-  ['caCertificates', {}, { caCertificates: rootCertificates[0] }, WEAKER, BREAK],
+  ['caCertificates', {}, { caCertificates: rootCertificates[0] ?? '' }, WEAKER, BREAK],
   [
     'caCertificates',
-    { caCertificates: rootCertificates[0] },
+    { caCertificates: rootCertificates[0] ?? '' },
     { caCertificates: rootCertificates.slice(0, 2).join('\n') },
     WEAKER,
     BREAK,
