@@ -38,8 +38,8 @@ inputs:
     description: Name of the artifact with the whole report (default, quorate-review-ENVIRONMENT)
     required: false
   fail-on:
-    description: Lowest decision that fails the job (blocked, approval, changes, never)
-    default: blocked
+    description: Lowest decision that fails the job (blocked, approval, changes, never); approval passes once a reviewer has approved the commit
+    default: approval
 outputs:
   decision:
     description: nothing, changes, approval, unclear or blocked
@@ -50,6 +50,9 @@ outputs:
   fingerprint:
     description: Fingerprint of what the plan does
     value: ${{ steps.review.outputs.fingerprint }}
+  approved-by:
+    description: With exit code 3, the reviewer with write access who has approved the pull request's head commit
+    value: ${{ steps.review.outputs.approved_by }}
   posted:
     description: Whether the comment was posted
     value: ${{ steps.review.outputs.posted }}
@@ -121,13 +124,17 @@ runs:
     - shell: bash
       env:
         EXIT_CODE: ${{ steps.review.outputs.exit_code }}
+        APPROVED_BY: ${{ steps.review.outputs.approved_by }}
         FAIL_ON: ${{ inputs.fail-on }}
       run: |
         case "$FAIL_ON" in
           never) exit 0 ;;
           changes) lowest=2 ;;
-          approval) lowest=3 ;;
+          approval) if [ -n "$APPROVED_BY" ]; then lowest=4; else lowest=3; fi ;;
           blocked) lowest=4 ;;
           *) echo "fail-on is one of blocked, approval, changes, never; received: $FAIL_ON" >&2; exit 1 ;;
         esac
+        if [ "$EXIT_CODE$lowest" = 33 ]; then
+          echo '::error::Needs approval. In a pull request, run this job again once a reviewer with write access has approved the latest commit.'
+        fi
         if [ "$EXIT_CODE" -ge "$lowest" ]; then exit "$EXIT_CODE"; fi

@@ -1,5 +1,7 @@
 # Reviews every pull request and every merge. Nothing is applied until a person starts the job `apply` with the
 # fingerprint of a review, so it is safe on every plan of GitHub. Copy to .github/workflows/infrastructure.yml.
+# Replace `main` if your default branch has another name. Forks and merge queues get no plan, so require the check of
+# the workflow from `quorate init` instead of this one.
 #
 # Settings of the repository (docs/guides/ci-security.md explains SUBJECT and forks):
 #   variable AWS_REVIEWER_ROLE   ARN of a role that trusts SUBJECT:pull_request and SUBJECT:ref:refs/heads/main
@@ -13,6 +15,7 @@ name: infrastructure
 
 on:
   pull_request:
+    types: [opened, synchronize, reopened, edited] # edited: the target branch may have changed
   push:
     branches: [main]
   workflow_dispatch:
@@ -29,6 +32,7 @@ permissions:
 
 jobs:
   review:
+    name: quorate-plan-review
     # Branches of this repository only: planning runs code of the pull request with credentials that can read the state.
     if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
@@ -37,7 +41,7 @@ jobs:
       pull-requests: write
       id-token: write # credentials for an hour instead of stored ones
     concurrency:
-      group: review-${{ github.head_ref }}
+      group: quorate-plan-${{ github.ref }}
       cancel-in-progress: true
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
@@ -61,11 +65,11 @@ jobs:
         with:
           stack: prod
           environment: prod
-          fail-on: blocked
       - if: always() # a plan holds secrets in clear text
         run: git clean -ffdxq
 
   plan:
+    name: quorate-plan
     if: github.event_name == 'push'
     runs-on: ubuntu-latest
     permissions:
@@ -95,7 +99,7 @@ jobs:
           environment: prod
           approval-key: ${{ secrets.QUORATE_APPROVAL_KEY }} # so that the approval covers masked values
           artifact-name: to-approve # holds review.json: this is what is approved, and what may be applied
-      - if: steps.review.outputs.exit-code != '0'
+      - if: always() && (steps.review.outputs.exit-code == '2' || steps.review.outputs.exit-code == '3')
         run: |
           printf '\nTo approve and apply this plan:\n\n    gh workflow run infrastructure.yml -f run=%s -f fingerprint=%s\n' \
             "$GITHUB_RUN_ID" "$FINGERPRINT" >>"$GITHUB_STEP_SUMMARY"
@@ -105,6 +109,7 @@ jobs:
         run: git clean -ffdxq
 
   apply:
+    name: quorate-apply
     # Never on a push: an environment without required reviewers would not stop it.
     if: github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main'
     runs-on: ubuntu-latest
@@ -113,7 +118,7 @@ jobs:
       contents: read
       pull-requests: write
       id-token: write
-    concurrency: prod
+    concurrency: quorate-prod
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:

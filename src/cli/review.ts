@@ -3,6 +3,7 @@ import { dirname, extname, join } from 'node:path';
 import { Command, Option } from 'commander';
 import { forJobLog, processIO, shellWord } from '../lib/index.js';
 import {
+  approverOf,
   copyable,
   type Format,
   githubContext,
@@ -225,7 +226,10 @@ async function postTo(review: Review, options: Options, next: RenderOptions['nex
     const files = await writeArtifact(review, artifact);
     processIO.note(`not posted, ${result.reason}; written instead: ${files.join(', ')}`);
   }
+  const approver = host === 'github' && review.exit_code === 3 ? await approverOf(context) : undefined;
+  if (approver !== undefined) processIO.note(`${approver} has approved this commit`);
   setOutputs(context, {
+    approved_by: approver ?? '',
     decision: review.decision,
     exit_code: String(review.exit_code),
     fingerprint: review.fingerprint,

@@ -7,6 +7,7 @@ export {
 export { reliedOnBy } from './acknowledge/mark.js';
 export type { ReviewEdits } from './acknowledge/review-edits.js';
 export { postApplyResult } from './deliver/github/apply-result.js';
+export { approverOf } from './deliver/github/approver.js';
 export { followsPullRequest, githubContext, gitlabContext, targetOfJob } from './deliver/github/context.js';
 export { postReview } from './deliver/github/post.js';
 export { setOutputs } from './deliver/github/step-summary.js';

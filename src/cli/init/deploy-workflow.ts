@@ -32,6 +32,7 @@ export const GITHUB_APPROVAL = `  workflow_dispatch:
 export function githubDeployJob(deploy: Deploy, { quorate }: PackageManager, firstSteps: string): string {
   return `
   deploy:
+    name: quorate-deploy
     if: github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/${deploy.ci.branch}'
     runs-on: ubuntu-latest
     timeout-minutes: ${CI_SESSION_SECONDS / 60}
@@ -40,7 +41,7 @@ export function githubDeployJob(deploy: Deploy, { quorate }: PackageManager, fir
       id-token: write # for the role
       pull-requests: write # for the result
     concurrency:
-      group: deploy-prod-${deploy.account}
+      group: quorate-deploy-prod-${deploy.account}
       cancel-in-progress: false
 ${firstSteps}
       - run: |

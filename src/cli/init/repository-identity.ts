@@ -17,6 +17,7 @@ export function remoteOf(dir: string) {
   const hasPipeline = existsSync(join(repositoryOf(dir) ?? dir, '.gitlab-ci.yml'));
   const site = port !== undefined && port !== '443' && scheme.startsWith('http') ? `${host}:${port}` : host;
   return {
+    host,
     repository: `${site}/${path.replace(/(\.git)?\/*$/, '')}`,
     isGitLab: !host.includes('github') && (host.includes('gitlab') || hasPipeline),
   };

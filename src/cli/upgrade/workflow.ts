@@ -1,7 +1,14 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { QuorateError } from '../../schema/index.js';
-import { firstSteps, layoutOf } from '../init/review-workflow.js';
+import { firstSteps, githubHostOf } from '../init/github-workflow.js';
+import { layoutOf } from '../init/review-job.js';
+
+/** For github.com, which has the releases. It does not know the tokens of an Enterprise Server. */
+const RELEASES_TOKEN = `env:
+          # Runners share their addresses, and so the limit on anonymous requests.
+          GITHUB_TOKEN: \${{ github.token }}
+        `;
 
 /**
  * Writes the GitHub workflow that opens a pull request for every fix, and returns its path from the project.
@@ -15,6 +22,7 @@ export function writeUpgradeWorkflow(root: string, environment: string, hasBase:
   const file = join(root, name);
   if (existsSync(file)) throw new QuorateError('QRT-PROJECT', `${name} exists`, 'Delete it to get a new one.');
   const { manager } = layout;
+  const { isEnterpriseServer } = githubHostOf(join(root, layout.root));
   const monthly = hasBase ? '[ "$(date -u +%d)" != 01 ] || set -- --base\n          ' : '';
   const text = `# Opens a pull request when ${environment} can take a fix. It needs no access to the cluster.
 #
@@ -31,20 +39,18 @@ permissions:
 
 jobs:
   upgrade:
-    runs-on: ubuntu-latest
+    name: quorate-upgrade-${environment}
+    runs-on: ${isEnterpriseServer ? '[self-hosted, linux]' : 'ubuntu-latest'}
 ${firstSteps(layout)}
-      - env:
-          # Runners share their addresses, and so the limit on anonymous requests.
-          GITHUB_TOKEN: \${{ github.token }}
-        run: |
+      - ${isEnterpriseServer ? '' : RELEASES_TOKEN}run: |
           ${monthly}${manager.quorate} upgrade ${environment} --no-review --json${hasBase ? ' "$@"' : ''} > "$RUNNER_TEMP/upgrade.json"
       - env:
-          GH_TOKEN: \${{ secrets.UPGRADE_TOKEN }}
+          ${isEnterpriseServer ? 'GH_ENTERPRISE_TOKEN' : 'GH_TOKEN'}: \${{ secrets.UPGRADE_TOKEN }}
         run: |
           [ "$(jq -r .result "$RUNNER_TEMP/upgrade.json")" = changed ] || exit 0
           release=$(jq -r '[.to, .base // empty] | join("-")' "$RUNNER_TEMP/upgrade.json")
           branch="upgrade/${environment}-$release"
-          gh auth setup-git
+          ${isEnterpriseServer ? 'export GH_HOST="${GITHUB_SERVER_URL#https://}"\n          ' : ''}gh auth setup-git
           # A closed pull request was declined. A fork may use the same branch name.
           proposed=$(gh pr list --head "$branch" --state all --json isCrossRepository --jq 'map(select(.isCrossRepository | not)) | length')
           [ "$proposed" = 0 ] || exit 0

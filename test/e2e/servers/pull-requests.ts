@@ -16,7 +16,7 @@ export function pullRequests(scenario: Scenario): void {
     forge ??= await PullRequests.of(scenario.team.lab.dir);
     const result = await forge.review(...edit);
     const { review, report, comment, hasFailed } = result;
-    expect([review.decision, hasFailed], report).toEqual([decision, decision === 'blocked']);
+    expect([review.decision, hasFailed], report).toEqual([decision, decision !== 'changes']);
     for (const lines of [report.split('\n'), visibleLines(comment)]) {
       const text = lines.join('\n').replaceAll('\\', '');
       expect.soft(lines.length, text).toBeLessThanOrEqual(30);

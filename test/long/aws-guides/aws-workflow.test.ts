@@ -100,7 +100,8 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the example workflow on emulated A
         )) {
           const { script, env } = scriptOf(own, { inputs, outputs, actionPath: dir, temp });
           const { exitCode, text } = await shell(script, env);
-          expect(exitCode, text).toBe(0);
+          // Nobody has approved the plan yet.
+          expect(exitCode, text).toBe('FAIL_ON' in env ? 3 : 0);
           said.push(text);
           if (own === 'review') outputs = outputsIn(readFileSync(files.GITHUB_OUTPUT, 'utf8'));
         }

@@ -24,6 +24,10 @@ const BOT = { login: 'github-actions[bot]', type: 'Bot' };
 export class GitHubStandIn {
   comments: Comment[] = [];
   pulls: { number: number; head: { sha: string } }[] = [];
+  /** Of pull request 7, as in https://docs.github.com/rest/pulls/reviews#list-reviews-for-a-pull-request. */
+  readonly #reviews: object[] = [];
+  /** As in https://docs.github.com/rest/collaborators/collaborators#get-repository-permissions-for-a-user. */
+  permissions: Record<string, string> = {};
   readonly requests: string[] = [];
   interfere: Interference = () => undefined;
   #next = 1;
@@ -50,6 +54,11 @@ export class GitHubStandIn {
     const comment = { id: this.#next++, body, user };
     this.comments.push(comment);
     return comment;
+  }
+
+  /** Submits a review of pull request 7. */
+  review(login: string, state: string, commit = HEAD): void {
+    this.#reviews.push({ user: { login, type: login.endsWith('[bot]') ? 'Bot' : 'User' }, state, commit_id: commit });
   }
 
   context(more: Partial<GitHubContext> = {}): GitHubContext {
@@ -98,11 +107,18 @@ export class GitHubStandIn {
     const page = Number(query.get('page') ?? 1);
     const one = /^\/repos\/owner\/name\/issues\/comments\/(\d+)$/.exec(path)?.[1];
     const found = this.comments.find(({ id }) => id === Number(one));
+    const sendPage = (items: readonly unknown[]) => {
+      const more = items.length > page * 100;
+      send(200, items.slice((page - 1) * 100, page * 100), more ? { link: `<${this.url}>; rel="next"` } : {});
+    };
+    const login = /^\/repos\/owner\/name\/collaborators\/(.+)\/permission$/.exec(decodeURIComponent(path))?.[1];
+    const pull = this.pulls.find(({ number }) => path === `/repos/owner/name/pulls/${number}`);
     if (path === '/user') send(403, { message: 'Resource not accessible by integration' });
-    else if (method === 'GET' && /^\/repos\/owner\/name\/issues\/\d+\/comments$/.test(path)) {
-      const more = this.comments.length > page * 100;
-      send(200, this.comments.slice((page - 1) * 100, page * 100), more ? { link: `<${this.url}>; rel="next"` } : {});
-    } else if (method === 'POST') send(201, this.add((JSON.parse(text) as { body: string }).body));
+    else if (path === '/repos/owner/name/pulls/7/reviews') sendPage(this.#reviews);
+    else if (login !== undefined) send(200, { permission: this.permissions[login] ?? 'read' });
+    else if (pull !== undefined) send(200, pull);
+    else if (method === 'GET' && /^\/repos\/owner\/name\/issues\/\d+\/comments$/.test(path)) sendPage(this.comments);
+    else if (method === 'POST') send(201, this.add((JSON.parse(text) as { body: string }).body));
     else if (one !== undefined && found === undefined) send(404, { message: 'Not Found' });
     else if (method === 'PATCH' && found !== undefined) {
       found.body = (JSON.parse(text) as { body: string }).body;

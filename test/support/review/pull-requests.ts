@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { runInNewContext } from 'node:vm';
 import { execa } from 'execa';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
@@ -17,6 +18,12 @@ const RUNNER = `ip link set lo up
 socat TCP-LISTEN:8080,bind=127.0.0.1,fork UNIX-CONNECT:"$0" >/dev/null 2>&1 &
 trap "kill $!" EXIT
 unshare --user --map-user=65534 --map-group=65534 bash -e -c "$1"`;
+
+/** The value of an expression after a push to a pull request. Its operators are those of JavaScript. */
+export function inPullRequest(expression: string): string {
+  const github = { token: 'a-token', event_name: 'pull_request', event: { merge_group: {}, changes: {} } };
+  return runInNewContext(expression.slice('${{'.length, -'}}'.length), { github }) ?? '';
+}
 
 export function gitIn(cwd: string, ...args: string[]): string {
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
@@ -89,7 +96,13 @@ export class PullRequests {
     this.#runs += 1;
     const [clone, home] = [join(this.#root, `run-${this.#runs}`), join(this.#root, `home-${this.#runs}`)];
     const { steps } = parse(readFileSync(join(this.#origin, '.github/workflows/quorate.yml'), 'utf8')).jobs.review;
-    gitIn(this.#root, 'clone', `--depth=${steps[0].with['fetch-depth']}`, `file://${this.#origin}`, clone);
+    gitIn(
+      this.#root,
+      'clone',
+      `--depth=${inPullRequest(steps[0].with['fetch-depth'])}`,
+      `file://${this.#origin}`,
+      clone,
+    );
     gitIn(clone, 'remote', 'remove', 'origin');
     mkdirSync(home);
     writeFileSync(join(home, 'event.json'), JSON.stringify({ pull_request: { number: 7 } }));
@@ -101,13 +114,15 @@ export class PullRequests {
       GITHUB_API_URL: 'http://127.0.0.1:8080',
       GITHUB_REPOSITORY: 'owner/name',
       GITHUB_RUN_ID: `${this.#runs}`,
+      GITHUB_OUTPUT: join(home, 'output'),
       GITHUB_EVENT_PATH: join(home, 'event.json'),
     };
     const results = [];
-    for (const { run, env } of steps.filter((step: object) => 'run' in step)) {
+    for (const { run, env = {} } of steps.filter((step: object) => 'run' in step)) {
+      const filled = Object.entries<string>(env).map(([key, value]) => [key, inPullRequest(value)]);
       const options = {
         cwd: clone,
-        env: { ...variables, ...env },
+        env: { ...variables, ...Object.fromEntries(filled) } as Record<string, string>,
         extendEnv: false,
         reject: false,
         all: true,
@@ -124,7 +139,7 @@ export class PullRequests {
       file,
       review,
       hasFailed,
-      report: results.at(-1)?.stdout ?? '',
+      report: results.at(-1)?.stdout.replace(/\n::error::.*/, '') ?? '',
       comment: this.github.comments[0]?.body ?? '',
     };
   }

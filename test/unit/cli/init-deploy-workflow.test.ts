@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { ciOf } from '../../../src/cli/init/repository-identity.js';
 import { reviewWorkflow } from '../../../src/cli/init/review-workflow.js';
+import { pipelineOf } from '../../support/review/gitlab-pipelines.js';
 
 const ROLE = 'arn:aws:iam::123456789012:role/quorate-prod-deployer';
 const COMMIT = 'git -c user.name=test -c user.email=test@example.com commit -qm Edit --allow-empty';
@@ -24,7 +25,7 @@ const workflowFor = (repository: string) =>
 
 /** Runs a job's script with this function in place of npm. */
 const run = (script: string, npm: string, env: Readonly<Record<string, string>>) =>
-  spawnSync('bash', ['-ec', `npm() { [ "$1" != ci ] || return 0; shift 5; ${npm}; }\n${script}`], {
+  spawnSync('bash', ['--norc', '-ec', `npm() { [ "$1" != ci ] || return 0; shift 5; ${npm}; }\n${script}`], {
     cwd: dir,
     env: { PATH: process.env['PATH'], ...env },
     encoding: 'utf8',
@@ -66,7 +67,7 @@ describe('on GitHub', () => {
 
   test('only a job that a person starts on the branch gets the role, and nothing cancels it', () => {
     const { on, permissions, jobs } = workflow();
-    expect(Object.keys(on)).toEqual(['pull_request', 'workflow_dispatch']);
+    expect(Object.keys(on)).toEqual(['pull_request', 'merge_group', 'workflow_dispatch']);
     expect([permissions, jobs.review.permissions, jobs.deploy.permissions].map((one) => one['id-token'])).toEqual([
       undefined,
       undefined,
@@ -109,16 +110,13 @@ describe('on GitHub', () => {
 describe('on GitLab', () => {
   const jobs = () => parse(workflowFor('gitlab.com/acme/infra').text);
 
-  test.each([
-    ['build: {}', 'test'],
-    ['stages: [build, test]', 'test'],
-    ['stages: [.pre, verify, ship]\nbuild:\n  script: !reference [.a, script]', 'verify'],
-  ])('beside the pipeline %j, both jobs are in the stage %s', (pipeline, stage) => {
-    writeFileSync(join(dir, '.gitlab-ci.yml'), pipeline);
-    expect(jobs()).toEqual({
-      'quorate-review': expect.objectContaining({ stage }),
-      'quorate-deploy': expect.objectContaining({ stage }),
-    });
+  test('beside an existing pipeline, the deploy is offered after a review that cannot fail the branch', () => {
+    const existing = 'stages: [verify]\nunit: { stage: verify, script: a }';
+    writeFileSync(join(dir, '.gitlab-ci.yml'), existing);
+    const merge = { CI_PIPELINE_SOURCE: 'push', CI_COMMIT_BRANCH: 'main', CI_DEFAULT_BRANCH: 'main' };
+    expect(pipelineOf({ ...parse(existing), ...jobs() }, merge).join(' ')).toBe(
+      'unit quorate-review? quorate-baseline quorate-deploy?',
+    );
   });
 
   test('a person starts the deploy, which is the only job with a token', () => {
@@ -143,9 +141,10 @@ describe('on GitLab', () => {
   test('the review compares with the target of a merge request, or with the branch before the push', () => {
     const [first = '', second = ''] = [1, 2, 3].map(() => sh(`${COMMIT}; git rev-parse HEAD`));
     const reviewed = (env: Record<string, string>) => run(jobs()['quorate-review'].script, 'echo "$@"', env).stdout;
+    const afterPush = (before: string) => reviewed({ CI_COMMIT_BRANCH: 'main', CI_COMMIT_BEFORE_SHA: before });
     const request = { CI_MERGE_REQUEST_IID: '7', CI_MERGE_REQUEST_DIFF_BASE_SHA: first };
     expect(reviewed(request)).toContain(`--against ${first} --post gitlab --out`);
-    expect(reviewed({ CI_COMMIT_BEFORE_SHA: first })).toContain(`--against ${first} --out`);
-    expect(reviewed({ CI_COMMIT_BEFORE_SHA: '0'.repeat(40) })).toContain(`--against ${second} --out`);
+    expect(afterPush(first)).toContain(`--against ${first} --out review.json`);
+    expect(afterPush('0'.repeat(40))).toContain(`--against ${second} --out review.json`);
   });
 });

@@ -9,9 +9,10 @@ import packageJson from '../../../package.json' with { type: 'json' };
 import { initCommand } from '../../../src/cli/init.js';
 import { writeUpgradeWorkflow } from '../../../src/cli/upgrade/workflow.js';
 import { call } from '../../support/cli/called.js';
+import { inPullRequest } from '../../support/review/pull-requests.js';
 
 const workflow = z.object({
-  on: z.literal('pull_request'),
+  on: z.strictObject({ pull_request: z.unknown(), merge_group: z.null() }),
   permissions: z.record(z.string(), z.string()),
   jobs: z.strictObject({
     review: z.looseObject({
@@ -69,9 +70,10 @@ describe.each([
       { contents: 'read' },
       { contents: 'read', 'pull-requests': 'write' },
     ]);
-    expect(Object.keys(job)).toEqual(['permissions', 'runs-on', 'concurrency']);
+    expect(Object.keys(job)).toEqual(['permissions', 'name', 'runs-on', 'concurrency']);
     expect(steps.find(({ run }) => run)?.run).toContain(install);
     expect(steps[0]).toMatchObject({ with: { 'persist-credentials': false } });
+    expect(inPullRequest(String(steps[0]?.with['fetch-depth']))).toBe('2');
     expect(text).not.toMatch(/secrets\.|vars\.|QUORATE_APPROVAL_KEY|actions\/cache/);
     expect(steps.at(-1)?.with['path']).toBe('review.json\nreview.html\n');
   });

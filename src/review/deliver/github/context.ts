@@ -54,7 +54,7 @@ export function githubContext(env: NodeJS.ProcessEnv): GitHubContext {
  * the project with the scope `api`.
  */
 export function gitlabContext(env: NodeJS.ProcessEnv): GitHubContext {
-  const request = Number(env['CI_MERGE_REQUEST_IID'] || 0);
+  const request = Number(env['CI_MERGE_REQUEST_IID'] || mergeRequestOfBranch(env) || 0);
   return {
     forge: GITLAB,
     apiUrl: (env['CI_API_V4_URL'] || 'https://gitlab.com/api/v4').replace(/\/+$/, ''),
@@ -67,6 +67,12 @@ export function gitlabContext(env: NodeJS.ProcessEnv): GitHubContext {
     summaryFile: null,
     outputFile: null,
   };
+}
+
+/** A branch pipeline lists its merge requests as `group/project!7,…`. With several, or one in another project, none is chosen. */
+function mergeRequestOfBranch(env: NodeJS.ProcessEnv): string | undefined {
+  const [, project, number] = /^([^,!]+)!(\d+)$/.exec(env['CI_OPEN_MERGE_REQUESTS'] ?? '') ?? [];
+  return project === env['CI_PROJECT_PATH'] ? number : undefined;
 }
 
 /** Number of the pull request; null when the event does not contain it. */

@@ -161,6 +161,28 @@ test("GitLab's job sees an edit in another package, with the fingerprint that a 
   expect(existsSync(join(cwd, 'gl-code-quality-report.json'))).toBe(true);
 });
 
+test("in a branch pipeline, GitLab's job reviews the branch's own change, and does not pass without approval", async () => {
+  const git = (line: string) => gitIn(repository, ...line.split(' '));
+  git('switch --quiet --create trunk');
+  write({ '../settings/index.js': 'module.exports = 5;' });
+  git('commit --all --message Grow');
+  git('switch --quiet -');
+  write({ 'src/app.ts': APP.replace('nodes });', 'nodes, deletionProtection: false });') });
+  const { script } = parse(reviewWorkflow(cwd).text)['quorate-review'];
+  const job = {
+    ...variables,
+    CI_DEFAULT_BRANCH: 'trunk',
+    GIT_CONFIG_COUNT: '1',
+    GIT_CONFIG_KEY_0: `url.${repository}.insteadOf`,
+    GIT_CONFIG_VALUE_0: git('remote get-url origin'),
+  };
+  const { exitCode, text } = await lab.run('bash', ['-ec', script], { cwd: repository, variables: job });
+  expect(exitCode, text).toBe(3);
+  expect(text).toContain('QRV-PROTECTION-OFF');
+  expect(text).not.toContain('5 → 3');
+  expect(text).toMatch(/Assumes that the merge base with origin\/trunk .*this branch is behind/);
+});
+
 test.each([
   [
     'review --stack prod --against origin/main',

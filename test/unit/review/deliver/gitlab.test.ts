@@ -71,6 +71,15 @@ describe('a merge request on GitLab', () => {
     expect(requests).toContain(`PUT ${NOTES}/2`);
   });
 
+  it.each([
+    ['a/b!7', 7],
+    ['upstream/b!7', null],
+    ['a/b!7,a/b!8', null],
+  ])('is found by a branch pipeline with the open requests %s: %s', async (open, pullRequest) => {
+    const env = { CI_MERGE_REQUEST_IID: '', CI_PROJECT_PATH: 'a/b', CI_OPEN_MERGE_REQUESTS: open };
+    expect(await postReview(review('one'), context(env))).toMatchObject({ pullRequest });
+  });
+
   it('executes no commands from the text of a plan', async () => {
     await postReview(review('a\n/close\n/merge\nb\nc'), context());
     expect(notes[1]?.body).not.toMatch(/^\/[a-z]/m);

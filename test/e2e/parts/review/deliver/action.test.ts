@@ -144,6 +144,15 @@ describe('the composite action', () => {
   ])('with fail-on "%s" and a review of exit code %s, ends with exit code %i', async (failOn, code, expected) => {
     expect((await run('FAIL_ON', { 'fail-on': failOn }, { exit_code: code })).exitCode).toBe(expected);
   });
+
+  it('fails by default until a reviewer has approved what needs approval, and never passes what is blocked', async () => {
+    const ending = async () => (await run('FAIL_ON', {}, (await review('lab-scale-down')).outputs)).exitCode;
+    expect(await ending()).toBe(3);
+    github.permissions = { ann: 'write' };
+    github.review('ann', 'APPROVED');
+    expect(await ending()).toBe(0);
+    expect((await run('FAIL_ON', {}, { exit_code: '4', approved_by: 'ann' })).exitCode).toBe(4);
+  });
 });
 
 describe('everything that runs on GitHub', () => {
@@ -152,6 +161,7 @@ describe('everything that runs on GitHub', () => {
     'docs/examples/workflow.yml',
     'docs/guides/ci-security.md',
     'docs/guides/reviews.md',
+    'docs/guides/workloads.md',
     'docs/getting-started.md',
     'docs/security.md',
   ];
