@@ -6,16 +6,9 @@ import { heal } from '../operations/heal/heal.js';
 import type { HealingRules } from '../operations/heal/losses.js';
 import { assertReadableBy, serviceOf, writeService } from '../operations/heal/service.js';
 import { hostingOf } from '../operations/reboot/reboot.js';
-import {
-  defaultFormat,
-  ping,
-  postTest,
-  readUrl,
-  UNKNOWN_CA,
-  WEBHOOK_FORMATS,
-  type Webhook,
-} from '../operations/routine/notify.js';
+import { defaultFormat, postTest, readUrl, WEBHOOK_FORMATS, type Webhook } from '../operations/routine/notify.js';
 import { Routine } from '../operations/routine/routine.js';
+import { notifyFix, type Recipients, testRecipients } from '../operations/routine/test-recipients.js';
 import { urlFiles } from '../operations/set-up/service.js';
 import { readStatus } from '../operations/status/status.js';
 import { QuorateError } from '../schema/index.js';
@@ -47,6 +40,7 @@ interface Options {
   readonly heartbeatId?: string;
   readonly topic?: string;
   readonly drillNow: boolean;
+  readonly testRecipients?: string;
 }
 
 const HELP = `
@@ -92,6 +86,7 @@ export function healCommand(io: CommandIO = processIO): Command {
     .addOption(ofRoutine('--heartbeat-id <id>', 'name of that URL in the store').hideHelp())
     .addOption(ofRoutine('--topic <arn>', "the cloud's topic for problems; also publishes a metric").hideHelp())
     .addOption(ofRoutine('--drill-now', 'a drill that is due may directly follow the start').default(false).hideHelp())
+    .addOption(ofRoutine('--test-recipients <id>', 'test them, unless the store has a pass with this id').hideHelp())
     .option('--install', 'write a systemd service that does this with --watch, and say how to start it', false)
     .addOption(
       new Option('--check', 'only test the access to every node, the webhook and the heartbeat')
@@ -129,7 +124,7 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   // A running service has to outlast a store that is down.
   if (reboot && !options.watch) await hostingOf(environment);
   if (options.install) return await install(io, environment, options, webhook);
-  if (options.check) return await check(io, environment, webhook, heartbeat);
+  if (options.check) return await check(io, environment, recipients);
   const rules = {
     unseal,
     fromCopy,
@@ -142,7 +137,7 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
   };
   const codes = { ...EXIT, waiting: EXIT.done, suspended: EXIT.done, refused: REFUSED };
   if (!options.watch && !options.routine) return codes[await heal(io, environment, rules)];
-  const routine = new Routine(io, environment, rules, recipients);
+  const routine = new Routine(io, environment, rules, recipients, options.testRecipients);
   return await interruptible(async (signal) => {
     if (!options.watch) return codes[await routine.runOnce(signal)];
     await routine.watch(options.interval * 1_000, signal);
@@ -151,12 +146,7 @@ async function run(io: CommandIO, environment: Environment, options: Options): P
 }
 
 /** @throws QuorateError `QRT-UNREACHABLE`, `QRT-NOTIFY` */
-async function check(
-  { note }: CommandIO,
-  environment: Environment,
-  webhook: Webhook | undefined,
-  heartbeat: string | undefined,
-): Promise<number> {
+async function check({ note }: CommandIO, environment: Environment, recipients: Recipients): Promise<number> {
   const status = await readStatus(environment);
   if (!status) throw notDeployed(environment);
   const silent = status.nodes.filter(({ state }) => state === 'unknown').map(({ id }) => id);
@@ -165,19 +155,8 @@ async function check(
     throw new QuorateError('QRT-UNREACHABLE', `there is no answer from ${silent.join(', ')}`, causes);
   }
   note(`${environment.name}: the state of all ${status.nodes.length} nodes is known`);
-  const accepted = (recipient: string, what: string, failure: string | null) => {
-    if (failure !== null)
-      throw new QuorateError('QRT-NOTIFY', `${recipient} did not accept ${what} (${failure})`, fixOf(failure));
-    note(`${recipient} accepted ${what}`);
-  };
-  if (webhook) accepted('the webhook', 'a test message', await postTest(webhook, environment.name));
-  if (heartbeat) accepted('the heartbeat monitor', 'a request', await ping(heartbeat));
+  await testRecipients(environment.name, recipients, note);
   return EXIT.done;
-}
-
-function fixOf(failure: string): string {
-  if (failure !== UNKNOWN_CA) return "Check its URL and its format, and the cluster's `proxy`.";
-  return "Add that CA's certificate to the cluster's `caCertificates`, and deploy again. For a service that you install by hand, you can also set NODE_EXTRA_CA_CERTS to a PEM file with it.";
 }
 
 /** Writes the service; to start it is left to a person, who sees the file first. */
@@ -221,7 +200,7 @@ async function install(
     note(
       failure === null
         ? 'The webhook accepted a test message.'
-        : `warning: the webhook did not accept a test message (${failure}). ${fixOf(failure)}`,
+        : `warning: the webhook did not accept a test message (${failure}). ${notifyFix(failure)}`,
     );
   }
   if (service.omitsProxy)

@@ -19,6 +19,8 @@ const lastCheck = z.object({
   /** Whether it has one, or a topic with a subscriber. */
   webhook: z.boolean(),
   heartbeat: z.boolean(),
+  /** In a cloud, the test of these recipients. `failure` has the error and its fix. */
+  tested: z.object({ id: z.string(), failure: z.string().nullable() }).optional(),
 });
 export type LastCheck = z.infer<typeof lastCheck>;
 

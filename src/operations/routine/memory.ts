@@ -64,7 +64,7 @@ export class RoutineMemory {
   /** Records for `status` that the cluster was checked. @param intervalMs null for a scheduled job */
   recordCheck(
     intervalMs: number | null,
-    recipients: () => Promise<Pick<LastCheck, 'webhook' | 'heartbeat'>>,
+    recipients: () => Promise<Pick<LastCheck, 'webhook' | 'heartbeat' | 'tested'>>,
   ): Promise<void> {
     return this.#alone('dated', async () => {
       if (performance.now() - this.#recordedAt < RECORD_EVERY_MS || !(await readSpec(this.store))) return;

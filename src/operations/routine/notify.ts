@@ -14,6 +14,8 @@ const LONGEST_TEXT = 1_500;
 /** One of the reasons why a request fails. */
 export const UNKNOWN_CA = 'its certificate is from a CA that is not trusted';
 
+export const TEST_MESSAGE = 'this is a test message; problems will be posted here';
+
 export const WEBHOOK_FORMATS = ['json', 'slack'] as const;
 
 export interface Webhook {
@@ -73,7 +75,7 @@ function headlineOf(environment: string, { event, code, severity }: ProblemEvent
 
 /** Posts a message that reports no problem. @returns why it failed; null if it was accepted */
 export function postTest(webhook: Webhook, environment: string): Promise<string | null> {
-  const message = 'this is a test message; problems will be posted here';
+  const message = TEST_MESSAGE;
   const json = { environment, event: 'test', message, time: new Date().toISOString() };
   return postEither(webhook, json, `${environment}: ${message}`);
 }

@@ -2,14 +2,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Environment } from '../../environment/index.js';
 import { type CommandIO, promptly } from '../../lib/index.js';
-import type { Alerts } from '../../platforms/index.js';
 import { reasonOf } from '../../schema/index.js';
 import type { Healing } from '../heal/heal.js';
+import { type LastCheck, readLastCheck } from '../health/last-check.js';
 import type { RoutineRules } from './duties.js';
 import { INCIDENTS, type ProblemEvent, type Topic, track } from './events.js';
 import { Incidents } from './incidents.js';
 import { RoutineMemory } from './memory.js';
-import { ping, post, publish, type Webhook } from './notify.js';
+import { ping, post, publish } from './notify.js';
+import { type Recipients, testRecipients } from './test-recipients.js';
 import { ANSWER_MS, Watcher } from './watcher.js';
 import { Worker } from './worker.js';
 
@@ -21,14 +22,6 @@ const SAVE_MS = 3_000;
 const JOB = { graceMs: MINUTE_MS, deadlineMs: 3 * MINUTE_MS };
 const RECOVERY_MS = 2 * MINUTE_MS;
 const LONGEST_BACKOFF_MS = 5 * MINUTE_MS;
-
-/** Whom the service tells. */
-export interface Recipients {
-  readonly webhook?: Webhook | undefined;
-  readonly heartbeat?: string | undefined;
-  /** The cloud's topic, which serves as both if somebody has subscribed to it. */
-  readonly alerts?: Alerts | undefined;
-}
 
 interface Parts {
   readonly watcher: Watcher;
@@ -49,12 +42,15 @@ export class Routine {
   readonly #workLog: Log;
   /** An event stays unsent until every recipient has it. After a restart, one of them may get it again. */
   readonly #delivered = { topic: new WeakSet<ProblemEvent>(), webhook: new WeakSet<ProblemEvent>() };
+  #tested: LastCheck['tested'];
 
+  /** @param testId names the recipients' settings, if a deploy waits for their test */
   constructor(
     private readonly io: Pick<CommandIO, 'cwd' | 'note'>,
     private readonly environment: Environment,
     private readonly rules: RoutineRules,
     private readonly recipients: Recipients,
+    private readonly testId?: string,
   ) {
     [this.#watchLog, this.#workLog] = [new Log(io.note), new Log(io.note)];
     this.#memory = new RoutineMemory(environment.store, this.#watchLog.note);
@@ -188,9 +184,24 @@ export class Routine {
     const { webhook, heartbeat, alerts } = this.recipients;
     const recipients = async () => {
       const hasSubscriber = (await alerts?.reachesSomebody().catch(() => false)) ?? false;
-      return { webhook: hasSubscriber || webhook !== undefined, heartbeat: hasSubscriber || heartbeat !== undefined };
+      this.#tested ??= await this.#test();
+      return {
+        webhook: hasSubscriber || webhook !== undefined,
+        heartbeat: hasSubscriber || heartbeat !== undefined,
+        tested: this.#tested,
+      };
     };
     if (verdict !== 'unknown') await within(SAVE_MS, this.#memory.recordCheck(intervalMs, recipients));
+  }
+
+  /** Tests the recipients, unless an earlier process has done that successfully. */
+  async #test(): Promise<LastCheck['tested']> {
+    const { environment, testId: id } = this;
+    if (id === undefined) return undefined;
+    const earlier = (await readLastCheck(environment.store))?.tested;
+    if (earlier?.id === id && earlier.failure === null) return earlier;
+    const failure = await testRecipients(environment.name, this.recipients, this.io.note).then(() => null, String);
+    return { id, failure };
   }
 
   /** The heartbeat says that no news is good news. So it needs an observation, and that people know what is wrong. */

@@ -38,6 +38,8 @@ async function partsOf(context: SetUpContext, { ec2 }: InCloud) {
 /** @param dir in which Terraform runs */
 function describe(context: SetUpContext, service: InCloud, quorate: readonly ServiceFile[], dir: string) {
   const { name } = context.environment;
+  const { webhook_id, webhook_format, heartbeat_id, ec2 } = service;
+  const recipients = [webhook_id, webhook_format, heartbeat_id, ec2.topic_arn, networkFile(service)];
   const args = [
     ...watchArguments(service),
     '--patience',
@@ -45,6 +47,8 @@ function describe(context: SetUpContext, service: InCloud, quorate: readonly Ser
     '--topic',
     service.ec2.topic_arn,
     '--drill-now',
+    '--test-recipients',
+    hexSha256(JSON.stringify(recipients)).slice(0, 16),
   ];
   const settings = {
     ...networkFile(service),
@@ -68,12 +72,12 @@ export async function hasCloudService(context: SetUpContext, service: InCloud, d
   const { digest } = describe(context, service, await packageFiles(context), dir);
   if ((await machine.publishedDigest()) !== digest) return false;
   const last = await readLastCheck(context.environment.store);
-  return (await isStandby(context)) || (last !== null && !isOverdue(last, Date.now()));
+  return (await isStandby(context)) || (last !== null && !last.tested?.failure && !isOverdue(last, Date.now()));
 }
 
 /**
- * Gives the service its programs, and waits until it has checked the cluster and, once, restored a copy of a snapshot.
- * Can be repeated.
+ * Gives the service its programs, and waits until it has checked the cluster and, once, tested its notifications and
+ * restored a copy of a snapshot. Can be repeated.
  *
  * @throws QuorateError `QRT-SET-UP`
  */
@@ -98,6 +102,8 @@ export async function installCloudService(context: SetUpContext, service: InClou
   const hasChecked = async () => (await readLastCheck(store))?.when !== lastCheck?.when || undefined;
   if (!(await waitUntil(hasChecked, { deadlineMs: START_MS, intervalMs: POLL_MS, signal })))
     throw await failure(context, service, `has not checked the cluster within ${START_MS / 60_000} minutes`);
+  const refusal = (await readLastCheck(store))?.tested?.failure;
+  if (refusal) throw await failure(context, service, `cannot notify people: ${refusal}`);
   // The service does no duty while a deploy has the work lock. That deploy waits after it has released the lock.
   if (!(await isDeploying(store))) await awaitFirstDrill(context, service);
 }

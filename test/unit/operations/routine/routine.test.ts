@@ -8,6 +8,7 @@ import { keepDrill } from '../../../../src/operations/drills/restore-record.js';
 import { readLastCheck } from '../../../../src/operations/health/last-check.js';
 import { type DutyContext, dutiesOf } from '../../../../src/operations/routine/duties.js';
 import { Routine } from '../../../../src/operations/routine/routine.js';
+import { testRecipients } from '../../../../src/operations/routine/test-recipients.js';
 import { encodeJson, OperationLock } from '../../../../src/state/index.js';
 import { call } from '../../../support/cli/called.js';
 import { deployedProject } from '../../../support/cli/project.js';
@@ -69,6 +70,46 @@ test('a topic gets an outage once it works, and the metric stops until then', as
   await job();
   await job();
   expect([subjects, beats.length]).toEqual([['test needs attention: QRT-NO-LEADER'], 2]);
+});
+
+test('a service in a cloud tests its recipients until that passes, and again only for other settings', async () => {
+  const { dir, environment, webhook } = await outage();
+  const subjects: string[] = [];
+  const alerts = {
+    post: async (subject: string) => void subjects.push(subject),
+    beat: async () => undefined,
+    reachesSomebody: async () => true,
+  };
+  const start = async (id: string) => {
+    const recipients = { alerts, webhook: { url: webhook.url, format: 'json' } } as const;
+    const io = { cwd: dir, note: () => undefined };
+    await new Routine(io, environment, RULES, recipients, id).runOnce(new AbortController().signal);
+    const tests = [
+      webhook.posts.filter(({ event }) => event === 'test'),
+      subjects.filter((one) => /test message/.test(one)),
+    ];
+    return {
+      failure: (await readLastCheck(environment.store))?.tested?.failure,
+      tests: tests.map(({ length }) => length),
+    };
+  };
+  webhook.refusals = Number.POSITIVE_INFINITY;
+  expect(await start('a')).toEqual({
+    failure: expect.stringMatching(/QRT-NOTIFY: .*HTTP 500.*Check its URL/s),
+    tests: [0, 0],
+  });
+  webhook.refusals = 0;
+  expect(await start('a')).toEqual({ failure: null, tests: [1, 1] });
+  expect(await start('a')).toEqual({ failure: null, tests: [1, 1] });
+  expect(await start('b')).toEqual({ failure: null, tests: [2, 2] });
+});
+
+test('the test fails for a heartbeat monitor that refuses', async () => {
+  const webhook = await startWebhook(1);
+  const check = () => testRecipients('test', { heartbeat: webhook.url }, () => undefined);
+  await expect(check()).rejects.toThrow('the heartbeat monitor did not accept a request (HTTP 500)');
+  await check();
+  expect(webhook.pings).toBe(1);
 });
 
 test('a topic that fails gets the outage later, although the webhook has it', async () => {
