@@ -22,8 +22,8 @@ interface Call {
 }
 
 /**
- * Has every member log in to a server that is new in the stack, and store the copies that are missing there. Repairs
- * and restores never wait for that. A bucket has its own probe.
+ * Has every member log in to a server that is new in the stack, and store the copies that are missing there. Repairs,
+ * restores and takeovers never wait for that. A bucket has its own probe.
  *
  * @param deployed the cluster as it was deployed last
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`
@@ -34,8 +34,9 @@ export async function assertFirstCopy(
   deployed: ClusterSpec | null,
   call: Call,
 ): Promise<void> {
-  const { repairOnly, restoring } = runOptions(process.env);
-  if (repairOnly || restoring === environment.name || isService(process.env) || spec.standby_of !== null) return;
+  const { repairOnly, restoring, inPlace } = runOptions(process.env);
+  if (repairOnly || inPlace || restoring === environment.name || isService(process.env)) return;
+  if (spec.standby_of !== null) return;
   const storage = spec.snapshots?.storage;
   if (!storage?.sftp || isDeepStrictEqual(storage, deployed?.snapshots?.storage)) return;
   const server = storage.sftp;
