@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 14: 2d5b612449704586615c65ee7a562977b6912a144dd9d30bc76cd4abcc9e83f7"`,
+    `"revision 15: 56c7ac78549a0e7bf4b42bfa83ae9f1b0e12aa01d952835e35805c7e6c6f2718"`,
   );
 });
 
