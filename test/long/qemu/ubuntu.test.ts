@@ -8,6 +8,12 @@ import { stockDisk } from '../../support/stock/systems.js';
 import { listenForWebhook } from '../../support/webhook.js';
 
 const RESTRICTION = 'cat /proc/sys/kernel/apparmor_restrict_unprivileged_userns';
+/**
+ * On an emulated processor, all profiles take minutes to compile, and the others confine no program of this machine. A
+ * login that starts a user's systemd takes longer there than `ssh` waits.
+ */
+const PREPARE = `apparmor_parser --replace /etc/apparmor.d/unprivileged_userns
+sed -i '/pam_systemd\\|pam_motd/d' /etc/pam.d/common-session /etc/pam.d/sshd`;
 
 test.runIf(HAS_RIG && HAS_QEMU)(
   'the service on Ubuntu 24.04 restores a backup, although AppArmor denies it a sandbox',
@@ -20,6 +26,7 @@ test.runIf(HAS_RIG && HAS_QEMU)(
     const backup = await team.rent('backup', 'debian-13');
     const webhook = await listenForWebhook(team.rig.operator);
     onTestFinished(webhook.close);
+    await team.run(operations, PREPARE);
     expect(await team.run(operations, RESTRICTION)).toBe('1');
     await initWithSetUp(team, backup, webhook.url, [], operations.address);
 

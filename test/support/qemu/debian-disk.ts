@@ -11,7 +11,7 @@ export interface Flavour {
   readonly packages: readonly string[];
   /** Contents by path, relative to the root. */
   readonly files: Readonly<Record<string, string>>;
-  /** A relative of Debian, which boots with its AppArmor profiles. @default Debian 12, without them */
+  /** A relative of Debian. @default Debian 12 */
   readonly relative?: { readonly suite: string; readonly mirror: string; readonly kernel: string };
 }
 
@@ -21,8 +21,6 @@ export interface BootDisk {
   readonly initrd: string;
   readonly file: string;
   readonly format: 'raw' | 'qcow2';
-  /** @default false */
-  readonly loadsProfiles?: boolean;
 }
 
 const PARTITION = '5d0c7a52-3b1e-4f0a-9c66-0d1e2f3a4b5c';
@@ -62,8 +60,7 @@ const ONLY_IN_DEBIAN = [
 export async function debianDisk(flavour: Flavour, keys?: (draft: string) => Promise<string[]>): Promise<BootDisk> {
   const disks = join(cacheDirectory(), 'test-disks');
   const dir = join(disks, digestOf({ CLOUD, flavour }).slice(-16));
-  const disk = { ...diskIn(dir), loadsProfiles: flavour.relative !== undefined };
-  if (existsSync(dir)) return disk;
+  if (existsSync(dir)) return diskIn(dir);
   process.stdout.write("Making a disk of Debian's cloud image (some minutes, once)\n");
   await mkdir(disks, { recursive: true });
   await removeAbandonedDrafts(disks);
@@ -77,7 +74,7 @@ export async function debianDisk(flavour: Flavour, keys?: (draft: string) => Pro
     // Another test may have made it meanwhile.
     if (!existsSync(dir)) throw error;
   });
-  return disk;
+  return diskIn(dir);
 }
 
 function diskIn(dir: string): BootDisk {

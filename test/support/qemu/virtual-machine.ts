@@ -52,10 +52,9 @@ const KERNEL_OPTIONS = [
   'no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
   // QEMU would translate every program anew at each random address, and empty its caches at each system call.
   'norandmaps mitigations=off',
-  'systemd.mask=e2scrub_reap.service',
+  // A quarter of each boot, for no program of a node.
+  'systemd.mask=apparmor.service systemd.mask=e2scrub_reap.service',
 ];
-/** Debian's profiles take a quarter of each boot, and confine no program of a node. */
-const WITHOUT_PROFILES = 'systemd.mask=apparmor.service';
 
 /** A machine in QEMU with one processor. It is emulated in software, because guests hang on some nested KVMs. */
 export class VirtualMachine {
@@ -77,8 +76,7 @@ export class VirtualMachine {
   async powerOn(): Promise<void> {
     const { dir, image, gibibytes, network, system, link, seed } = this.hardware;
     const file = this.#file;
-    const profiles = 'kernel' in image && image.loadsProfiles ? [] : [WITHOUT_PROFILES];
-    const options = [...KERNEL_OPTIONS, ...profiles, ...(link ? ['net.ifnames=0'] : [])].join(' ');
+    const options = [...KERNEL_OPTIONS, ...(link ? ['net.ifnames=0'] : [])].join(' ');
     if (!existsSync(file))
       await execa('qemu-img', ['create', '-f', 'qcow2', '-b', image.file, '-F', image.format, file, `${gibibytes}G`]);
     this.#qemu = network.start([
