@@ -1,6 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 // @ts-expect-error -- scripts run before anything is installed, so they are plain JavaScript without types
 import { summarize } from '../../../scripts/setup/test-report.mjs';
@@ -13,14 +13,17 @@ interface SuiteRun {
   readonly seconds: number;
   /** Number of tests. */
   readonly passed: number;
-  /** The failed tests with their errors. */
+  /** The failed tests with their errors, and the file with the suite's output. */
   readonly failures: string;
 }
 
-/** Runs one suite in its own vitest, and prints each line of that with the suite's name. */
+/** Runs one suite in its own vitest, and prints each line of that with the suite's name. The output is kept unless it passes. */
 export async function runSuite(suite: Suite, options: readonly string[], cancelSignal: AbortSignal): Promise<SuiteRun> {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
   const report = join(dir, 'report.json');
+  const log = join(ROOT, '.quorate/test-logs', `${suite.name}.log`);
+  mkdirSync(dirname(log), { recursive: true });
+  rmSync(log, { force: true });
   const reporters = ['--reporter=verbose', '--reporter=json', `--outputFile.json=${report}`];
   const started = performance.now();
   const vitest = execa(join(ROOT, 'node_modules/.bin/vitest'), ['run', suite.file, ...reporters, ...options], {
@@ -33,9 +36,14 @@ export async function runSuite(suite: Suite, options: readonly string[], cancelS
     reject: false,
     cancelSignal,
   });
-  for await (const line of vitest.iterable({ from: 'all' })) process.stdout.write(`[${suite.name}] ${line}\n`);
+  for await (const line of vitest.iterable({ from: 'all' })) {
+    process.stdout.write(`[${suite.name}] ${line}\n`);
+    appendFileSync(log, `${line}\n`);
+  }
   const summary = summarize(report, (await vitest).exitCode ?? 1);
   rmSync(dir, { recursive: true });
   const seconds = Math.ceil((performance.now() - started) / 1_000);
-  return { outcome: outcomeOf(summary), seconds, passed: summary.passed, failures: summary.failures };
+  const outcome = outcomeOf(summary);
+  if (outcome === 'passed') rmSync(log, { force: true });
+  return { outcome, seconds, passed: summary.passed, failures: `${summary.failures}\nIts output is in ${log}` };
 }
