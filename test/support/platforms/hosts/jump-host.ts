@@ -77,8 +77,8 @@ Host *
     this.#trust(jump);
   }
 
-  async rent(name: string, image?: Image, kind?: Kind): Promise<Server> {
-    const [server] = (await makeServers(this.rig, [name], image && [image], kind && [kind])) as [Server];
+  async rent(name: string, image?: Image): Promise<Server> {
+    const [server] = (await makeServers(this.rig, [name], image && [image])) as [Server];
     await this.adopt(server);
     return server;
   }
