@@ -23,7 +23,10 @@ export interface NetworkAttributes {
   readonly caCertificates?: string;
 }
 
-/** @throws Error when an option has another form */
+/**
+ * @throws Error when an option has another form
+ * @internal
+ */
 export function networkOf(props: { readonly proxy?: ProxyProps; readonly caCertificates?: string }): NetworkAttributes {
   return {
     ...(props.proxy && { proxy: proxyOf(props.proxy) }),
