@@ -22,6 +22,14 @@ const UPGRADE = 'test/integration/upgrade.test.ts';
 const SERVERS = 'test/e2e/servers.test.ts';
 /** Beside other suites, their machines starve its emulator. */
 const AWS = 'test/e2e/aws.test.ts';
+/** CI has no time for these. The shards `parts` and `reviews` run them with all of their cases. */
+const ONLY_LONG = [
+  'agent/azure-seal',
+  'agent/cloud',
+  'agent/real-options',
+  'image/machine/bake',
+  'review/offline-edits',
+].map((name) => `test/e2e/parts/${name}.test.ts`);
 const COVERAGE = 'test/e2e/coverage.test.ts';
 
 /**
@@ -45,12 +53,12 @@ const project = (name: string, include: string[], options: object) => ({
 });
 
 /** Tests of single parts, of which most share a process. */
-function parts(tier: string, directory: string, groupOrder: number, labs: string[] = []) {
-  const sharing = sharingAProcess(directory).filter((file) => !labs.includes(file));
+function parts(tier: string, directory: string, groupOrder: number, except: string[] = []) {
+  const sharing = sharingAProcess(directory).filter((file) => !except.includes(file));
   const options = { ...QUICK, ...group(groupOrder) };
   return [
     project(`${tier}:shared`, sharing, { ...options, isolate: false, setupFiles: 'test/runner/restore-process.ts' }),
-    project(`${tier}:isolated`, [`${directory}/**/*.test.ts`], { ...options, exclude: [...sharing, ...labs] }),
+    project(`${tier}:isolated`, [`${directory}/**/*.test.ts`], { ...options, exclude: [...sharing, ...except] }),
   ];
 }
 
@@ -70,7 +78,7 @@ export default defineConfig({
           project('integration:lab', [LAB], { ...LABS, ...OPENBAO, ...group(1) }),
           project('integration:upgrade', [UPGRADE], { ...LABS, ...OPENBAO, ...group(2, 1) }),
           project('e2e:servers', [SERVERS, AWS], { ...LABS, ...OPENBAO, ...group(3, 1) }),
-          ...parts('e2e', 'test/e2e/parts', 4),
+          ...parts('e2e', 'test/e2e/parts', 4, ONLY_LONG),
           project('e2e:labs', ['test/e2e/*.test.ts'], {
             ...LABS,
             ...OPENBAO,
