@@ -127,7 +127,7 @@ export { sendAhead, upload } from './restore/upload.js';
 export { type AuthContents, authContents } from './settings/auth-contents.js';
 export { SettingsCheck } from './settings/check.js';
 export { compareSettings, keepSettings, refused } from './settings/reconcile.js';
-export { holdersAmong, type SnapshotDisk, snapshotDisks, Transfers } from './snapshots/disks.js';
+export { holdersAmong, manifestsOn, type SnapshotDisk, snapshotDisks, Transfers } from './snapshots/disks.js';
 export { deleteFrom } from './snapshots/hand-over.js';
 export { saveLastCopies } from './snapshots/last-copy.js';
 export { collectSnapshots, discardSnapshots } from './snapshots/share.js';

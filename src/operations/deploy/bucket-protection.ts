@@ -14,9 +14,15 @@ import {
 } from '../../schema/index.js';
 import { assertProtected } from './bucket-faults.js';
 
+/** Repairs and restores never wait for the storage of backups. */
+export function skipsStorageChecks({ name }: Pick<Environment, 'name'>): boolean {
+  const { repairOnly, restoring } = runOptions(process.env);
+  return repairOnly || restoring === name || isService(process.env);
+}
+
 /**
- * Has a node verify that its credentials cannot destroy the backups in the bucket of `copyTo`. Repairs and restores
- * never wait for that, and an outage of the bucket stops only a deploy that changes where or how long copies are kept.
+ * Has a node verify that its credentials cannot destroy the backups in the bucket of `copyTo`. An outage of the bucket
+ * stops only a deploy that changes where or how long copies are kept.
  *
  * @param deployed the cluster as it was deployed last
  * @returns false if no agent can probe a bucket yet: those of earlier versions cannot
@@ -28,9 +34,8 @@ export async function verifyBucket(
   deployed: ClusterSpec | null,
   progress: (line: string) => void,
 ): Promise<boolean> {
-  const { repairOnly, restoring } = runOptions(process.env);
   const { snapshots } = spec;
-  if (repairOnly || restoring === environment.name || isService(process.env)) return true;
+  if (skipsStorageChecks(environment)) return true;
   if (!snapshots?.storage || !isUsersBucket(snapshots.storage, environment.name)) return true;
   const { storage, keep } = snapshots;
   const credentials = await storageCredentials(environment.working, storage);

@@ -3,15 +3,18 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   type ClusterAccess,
   type ClusterSpec,
-  holdersAmong,
+  manifestsOn,
   membersOf,
+  OpStateStore,
   type SnapshotDisk,
   snapshotDisks,
   Transfers,
 } from '../../cluster/index.js';
 import { type Environment, withCluster, withCopies } from '../../environment/index.js';
 import { waitUntil } from '../../lib/index.js';
-import { hasCode, isService, QuorateError, type RemoteDir, reasonOf, runOptions } from '../../schema/index.js';
+import { hasCode, OUTSIDE, QuorateError, type RemoteDir, reasonOf } from '../../schema/index.js';
+import { newestFirst } from '../../snapshots/index.js';
+import { skipsStorageChecks } from './bucket-protection.js';
 
 /** A new leader takes a snapshot within seconds. */
 const SNAPSHOT_MS = 120_000;
@@ -22,8 +25,8 @@ interface Call {
 }
 
 /**
- * Has every member log in to a server that is new in the stack, and store the copies that are missing there. Repairs,
- * restores and takeovers never wait for that. A bucket has its own probe.
+ * Has every member log in to a server that is new to the cluster, and store the copies that are missing there. A bucket
+ * has its own probe.
  *
  * @param deployed the cluster as it was deployed last
  * @throws QuorateError `QRT-SNAPSHOT-STORAGE`
@@ -34,47 +37,60 @@ export async function assertFirstCopy(
   deployed: ClusterSpec | null,
   call: Call,
 ): Promise<void> {
-  const { repairOnly, restoring, inPlace } = runOptions(process.env);
-  if (repairOnly || inPlace || restoring === environment.name || isService(process.env)) return;
-  if (spec.standby_of !== null) return;
-  const storage = spec.snapshots?.storage;
-  if (!storage?.sftp || isDeepStrictEqual(storage, deployed?.snapshots?.storage)) return;
-  const server = storage.sftp;
-  await withCluster(environment, spec, async ({ platform }) => {
-    for (const { agent, machine } of await disksWithSnapshot(environment, platform, spec, call)) {
+  const server = spec.snapshots?.storage?.sftp;
+  if (!server || spec.standby_of !== null || skipsStorageChecks(environment)) return;
+  const { inPlace } = await new OpStateStore(environment.store).read();
+  if (!isNewStorage(spec, deployed, inPlace !== undefined)) return;
+  await withCluster(environment, spec, async (access) => {
+    for (const { agent, machine } of await disksWithSnapshot(access, spec, call)) {
       call.progress(`${machine.id} stores copies of snapshots on ${server.host}`);
       try {
         await agent.drainSnapshots();
       } catch (error) {
         // A node's answer has a time limit, which the copies of many large snapshots exceed. The leader makes the rest.
-        if (!hasCode(error, 'QRT-SNAPSHOT-STORAGE') && (await hasCopy(environment, spec))) return;
-        throw noCopy(machine.id, server, error);
+        if (hasCode(error, 'QRT-SNAPSHOT-STORAGE') || !(await hasCopy(environment, spec)))
+          throw noCopy(machine.id, server, error);
+        call.progress(`${server.host} has a copy, but ${machine.id} has not confirmed its own: ${reasonOf(error)}`);
       }
     }
   });
 }
 
-/** The members' own disks, which all get the newest snapshot: a node without one would have no reason to log in. */
-async function disksWithSnapshot(
-  environment: Environment,
-  platform: ClusterAccess['platform'],
+/** A takeover's nodes are deployed with their storage, but have no data to copy before its last deploy. */
+export function isNewStorage(spec: ClusterSpec, deployed: ClusterSpec | null, isTakenOver: boolean): boolean {
+  if (!deployed || !isDeepStrictEqual(spec.snapshots?.storage, deployed.snapshots?.storage)) return true;
+  return isTakenOver && deployed.standby_of === OUTSIDE;
+}
+
+/**
+ * The members' own disks, which all get the newest snapshot: a node without one would have no reason to log in.
+ *
+ * @throws QuorateError `QRT-SNAPSHOT-STORAGE` for a member that does not answer, or cannot take it
+ */
+export async function disksWithSnapshot(
+  { platform, snapshots: workstation }: Pick<ClusterAccess, 'platform' | 'snapshots'>,
   spec: ClusterSpec,
-  { signal }: Call,
-) {
+  { signal }: Pick<Call, 'signal'>,
+): Promise<readonly SnapshotDisk[]> {
   const members = membersOf(spec).map(({ machine_id }) => machine_id);
-  const read = async (): Promise<readonly SnapshotDisk[] | undefined> => {
-    const { disks } = await snapshotDisks(platform, ({ id }) => members.includes(id));
-    return disks.length === 0 || disks.some(({ snapshots }) => snapshots.size > 0) ? disks : undefined;
+  const fix = `The cluster is deployed. \`quorate status ${spec.environment}\` shows the cause. Correct it, and deploy again.`;
+  const untested = (why: string) =>
+    new QuorateError('QRT-SNAPSHOT-STORAGE', `the backup server is untested: ${why}`, fix);
+  const read = async () => {
+    const found = await snapshotDisks(platform, ({ id }) => members.includes(id));
+    const isAwaited = found.silent.length === 0 && found.disks.length > 0 && manifestsOn(found.disks).length === 0;
+    return isAwaited ? undefined : found;
   };
-  const disks = await waitUntil(read, { deadlineMs: SNAPSHOT_MS, intervalMs: 250, signal });
-  if (!disks) {
-    const fix = `The cluster is deployed. \`quorate status ${environment.name}\` shows the cause. Correct it, and deploy again.`;
-    throw new QuorateError('QRT-SNAPSHOT-STORAGE', 'the leader has taken no snapshot that it could copy', fix);
-  }
-  const [newest] = disks.flatMap(({ snapshots }) => [...snapshots.values()]);
+  const found = await waitUntil(read, { deadlineMs: SNAPSHOT_MS, intervalMs: 250, signal });
+  if (!found) throw untested('the leader has taken no snapshot that it could copy');
+  const { disks, silent } = found;
+  if (silent.length > 0) throw untested(`the agent of ${silent.join(', ')} does not answer`);
+  const [newest] = newestFirst(manifestsOn(disks));
   if (!newest) return [];
-  await new Transfers(disks, environment.snapshots, signal).copy(newest, disks);
-  return holdersAmong(disks, newest.id);
+  const errors = await new Transfers(disks, workstation, signal).copy(newest, disks);
+  const without = disks.filter(({ snapshots }) => !snapshots.has(newest.id)).map(({ machine }) => machine.id);
+  if (without.length > 0) throw untested(`${without.join(', ')} could not receive a snapshot: ${reasonOf(errors[0])}`);
+  return disks;
 }
 
 function hasCopy(environment: Environment, spec: ClusterSpec): Promise<boolean> {
