@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { relative } from 'node:path';
 import { parseDocument } from 'yaml';
-import { shellWord } from '../../lib/index.js';
+import { decodeText, shellWord } from '../../lib/index.js';
 import { repositoryOf } from '../repository.js';
 import { lockDirectoryOf, type PackageManager, packageManagerOf } from './package-manager.js';
 
@@ -54,7 +54,7 @@ export function readCiFile(path: string): Record<string, unknown> {
   if (!existsSync(path)) return {};
   try {
     // GitLab's `spec` header is a document of its own.
-    const documents = readFileSync(path, 'utf8').split(/^---\s*$/m);
+    const documents = decodeText(readFileSync(path)).split(/^---\s*$/m);
     const options = { logLevel: 'silent', merge: true, uniqueKeys: false } as const;
     return Object.assign({}, ...documents.map((text) => parseDocument(text, options).toJS({ maxAliasCount: -1 })));
   } catch {

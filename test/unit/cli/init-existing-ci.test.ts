@@ -15,7 +15,7 @@ const COMMIT = 'git commit -qm "Edit $RANDOM" --allow-empty';
 let dir: string;
 const sh = (script: string) =>
   execFileSync('bash', ['--norc', '-ec', `${GIT}\n${script}`], { cwd: dir, encoding: 'utf8', stdio: 'pipe' }).trim();
-function write(name: string, text: string): void {
+function write(name: string, text: string | Buffer): void {
   mkdirSync(dirname(join(dir, name)), { recursive: true });
   writeFileSync(join(dir, name), text);
 }
@@ -46,7 +46,7 @@ describe('on GitLab', () => {
   const IN_REQUESTS = `rules: [{ if: "$CI_PIPELINE_SOURCE == 'merge_request_event'" }]`;
   const pipelines = (configuration: Record<string, unknown>) =>
     Object.values(EVENTS).map((event) => pipelineOf(configuration, event).join(' '));
-  function jobsBeside(pipeline?: string) {
+  function jobsBeside(pipeline?: string | Buffer) {
     if (pipeline !== undefined) write('.gitlab-ci.yml', pipeline);
     return parse(reviewWorkflow(dir).text);
   }
@@ -86,6 +86,12 @@ describe('on GitLab', () => {
   test('a new pipeline runs the review, and jobs that are added later run with it', () => {
     expect(pipelines(jobsBeside())).toEqual(['quorate-review', '', 'quorate-baseline', 'quorate-review?', '']);
     expect(pipelineOf({ ...jobsBeside(), unit: { script: 'a' } }, EVENTS.request)).toEqual(['quorate-review', 'unit']);
+  });
+
+  test('the jobs of a file in UTF-16 are seen', () => {
+    const text = 'unit: { script: a }';
+    expect(jobsBeside(Buffer.from(`\uFEFF${text}`, 'utf16le'))).toEqual(jobsBeside(text));
+    expect(jobsBeside(text)).not.toEqual(jobsBeside(''));
   });
 
   test('a file without jobs gets a pipeline', () => {
