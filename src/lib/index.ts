@@ -40,7 +40,7 @@ export { locationName, ownFrames, ownLocation, type SourceLocation } from './sta
 export { type CommandIO, drawsLists, forJobLog, isCi, processIO, REDRAW } from './terminal.js';
 export { signalGroup, terminate, terminateEngine, terminateProcess } from './terminate.js';
 export { withTimeLimit } from './time-limit.js';
-export { trustCas, withUsualCas } from './trusted-cas.js';
+export { SYSTEM_BUNDLES, trustCas, withUsualCas } from './trusted-cas.js';
 export { keepPassword, passwordAccess, typedPasswords } from './typed-passwords.js';
 export { type Clock, MONOTONIC, promptly, type WaitOptions, waitUntil } from './wait-until.js';
 export { backOffMs, isRefusal, nullOn, WebRefusal, type WebRequest, webJson, webRequest } from './web-request.js';

@@ -79,6 +79,14 @@ describe.runIf(HAS_RIG)("the set-up on a company's hardened Debian 13 and Ubuntu
     expect(await team.succeeds(team.lab, 'deploy', '--auto-approve', '--json')).toContain('"nothing"');
   });
 
+  test('a revert of the CA takes it from the engines, and says that the webhook needs it', async () => {
+    const trusting = () => team.onAll("grep -als 'SSL_CERT_FILE=[^=]*company-ca' /proc/*/environ | wc -l");
+    expect(await trusting()).not.toContain('0');
+    const undo = team.edit(`caCertificates: ${JSON.stringify(ca)},`, '');
+    expect(await failedDeploy().finally(undo)).toMatch(/QRT-NOTIFY: .*a CA that is not trusted/s);
+    expect(await trusting()).toEqual(['0', '0', '0']);
+  });
+
   test('destroy takes its settings off the SSH servers', async () => {
     const ours = () => Promise.all(all.map((server) => team.run(server, "find /etc/ssh -name 'quorate*'")));
     expect(await ours()).not.toContain('');

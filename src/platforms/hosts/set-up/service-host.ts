@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { architectureOfProcessor, HostShell } from '../../../drivers/index.js';
 import { nodeFile } from '../../../image/index.js';
-import { hexSha256 } from '../../../lib/index.js';
+import { hexSha256, SYSTEM_BUNDLES } from '../../../lib/index.js';
 import { isSameHost, QuorateError, reasonOf, sizeIn } from '../../../schema/index.js';
 import type { StoreLocation } from '../../../state/index.js';
 import type { ServiceFile, ServiceMachine, ServicePlacement, ServiceSoftware, SetUpContext } from '../../platform.js';
@@ -14,13 +14,8 @@ import { isOnHost, layoutOf, locationsOn } from './service-layout.js';
 
 const UNITS = '/etc/systemd/system';
 const RUNTIMES = '.cache/quorate/node';
-/** Those of Debian and Ubuntu, the RHEL family, and SUSE. Node.js warns about a file that is missing, but not an empty one. */
-const TRUST_STORES = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
-  '/etc/ssl/ca-bundle.pem',
-  '/dev/null',
-];
+/** Node.js warns about a file that is missing, but not about an empty one. */
+const TRUST_STORES = [...SYSTEM_BUNDLES, '/dev/null'];
 
 export class OperationsHost implements ServiceMachine {
   readonly name;
