@@ -10,6 +10,7 @@ export { counted } from './counted.js';
 export { decodeText, textOf } from './decode-text.js';
 export { type LockHolder, withFileLock } from './file-lock.js';
 export { ignoreDotQuorate, ignoreInGit } from './git-ignore.js';
+export { groupBy } from './group-by.js';
 export { type HttpRequest, httpRequest, httpText, httpTunnel, stillConnecting } from './http.js';
 export { interruptible, SAME_SIGNAL_MS } from './interruptible.js';
 export { assertOnlyLoopback, IsolatedRunner, LogReader, relay } from './isolated-runner.js';

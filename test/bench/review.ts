@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { canonical } from '../../src/review/value/equal.js';
 import { blueGreen } from '../support/review/clusters.js';
+import { LARGE_PLANS } from '../support/review/large-plans.js';
 import { change, type SyntheticChange } from '../support/review/plans.js';
 import { describe, type Figure } from './measure.js';
 
@@ -26,6 +27,12 @@ export function benchReview(runs = 5): Figure[] {
     ...measured(changing(10_000), 'all reports', runs, { seconds: 2, megabytes: 200 }),
     ...measured(changing(50_000), 'all reports', Math.min(runs, 3)),
     ...measured(standing(10_000), 'markdown', runs),
+    ...Object.entries(LARGE_PLANS).flatMap(([name, changes]) =>
+      [400, 4_000].flatMap((count) => {
+        const sample = { name: `${count} ${name}`, plan: planOf(changes(count)) };
+        return measured(sample, 'terminal', runs, { seconds: 5 });
+      }),
+    ),
   ];
 }
 

@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/index.js';
 import { counted, joined, type SafeText } from '../mask/safe-text.js';
 import type { Change, Finding } from '../model.js';
 import { rememberedWith } from '../value/remembered.js';
@@ -29,7 +30,7 @@ const MANY_BLOCKS = 8;
 /** Groups similar changes, for readers who have ten seconds. The groups keep the order of their first objects. */
 export const groupsOf = rememberedWith((changes: readonly Change[]): readonly Group[] => {
   const groups = new Map<string, Draft>();
-  const brothers = new Map<string, Draft[]>();
+  const kinds = new Map<Draft, string>();
   changes.forEach((change, index) => {
     const { kind, deposed, type } = change;
     const { name, keys } = instanceOf(change.address);
@@ -39,14 +40,14 @@ export const groupsOf = rememberedWith((changes: readonly Change[]): readonly Gr
     if (group === undefined) {
       group = { kind, name, count: 0, keys: [], why, indexes: [] };
       groups.set(id, group);
-      const all = JSON.stringify([kind, moduleOf(name), type, why, deposed]);
-      brothers.set(all, [...(brothers.get(all) ?? []), group]);
+      kinds.set(group, JSON.stringify([kind, moduleOf(name), type, why, deposed]));
     }
     group.count += 1;
     group.indexes.push(index);
     if (keys !== null) group.keys.push(keys);
   });
-  const merged = [...brothers.values()].flatMap((list) => (list.length < MANY_BLOCKS ? list : [together(list)]));
+  const similar = groupBy(kinds.keys(), (group) => [kinds.get(group)]);
+  const merged = [...similar.values()].flatMap((list) => (list.length < MANY_BLOCKS ? list : [together(list)]));
   return merged.sort((a, b) => (a.indexes[0] ?? 0) - (b.indexes[0] ?? 0));
 });
 

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../lib/index.js';
 import { ADDRESS_PREFIX } from '../../../schema/index.js';
 import { kindOf, type Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
@@ -79,11 +80,9 @@ interface Weighed {
 
 function judge(firewall: Firewall, around: Surroundings, masker: Masker): Weighed[] {
   const compared = compareRules(firewall.before, firewall.after);
-  const byItem = new Map<Reviewed, Rule[]>();
-  for (const rule of compared.widened) {
-    const item = firewall.items.get(compared.denied.get(rule) ?? rule);
-    if (item !== undefined) byItem.set(item, [...(byItem.get(item) ?? []), rule]);
-  }
+  const byItem = groupBy(compared.widened, (rule) =>
+    [firewall.items.get(compared.denied.get(rule) ?? rule) ?? []].flat(),
+  );
   return [...byItem].flatMap(([item, rules]) => {
     const open = isOuter(item.raw.type) ? [] : rules.filter((rule) => compared.world.includes(rule));
     const describe = (rule: Rule) => masker.text(evidenceOf(rule, compared));

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../lib/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import { type PlanDocument, type ResourceChange, resourcesIn } from '../../plan/format.js';
 import { grantOf } from '../../semantic/iam/grants.js';
@@ -42,6 +43,7 @@ export class Surroundings {
   #addresses: ReadonlySet<string> | undefined;
   #names: ReadonlyMap<string, string> | undefined;
   #destroyed: ReadonlySet<string> | undefined;
+  readonly #indexes = new Map<string, ReadonlyMap<string, readonly [number, ResourceChange][]>>();
   readonly #references: References;
   readonly #plan: PlanDocument;
 
@@ -54,6 +56,26 @@ export class Surroundings {
   /** Every object of the plan, changed or not. */
   get all(): readonly ResourceChange[] {
     return this.#plan.resource_changes ?? [];
+  }
+
+  /**
+   * The objects that have one of these keys, in the order of the plan.
+   *
+   * @param kind names `keysOf`, which is called once for each object, when that kind is first asked for
+   */
+  #withKeys(
+    kind: string,
+    keysOf: (one: ResourceChange) => readonly string[],
+    keys: readonly string[],
+  ): ResourceChange[] {
+    const index = this.#indexes.get(kind) ?? groupBy(this.all.entries(), ([, one]) => keysOf(one));
+    this.#indexes.set(kind, index);
+    const found = new Set(keys.flatMap((key) => index.get(key) ?? []));
+    return [...found].sort(([a], [b]) => a - b).map(([, one]) => one);
+  }
+
+  #instancesOf(blocks: readonly string[]): ResourceChange[] {
+    return this.#withKeys('block', ({ address }) => [withoutKeys(address)], blocks);
   }
 
   /** True when this plan creates the objects that these attributes name. */
@@ -91,15 +113,15 @@ export class Surroundings {
     // A random suffix is a part of the name.
     const address = blocks.find((block) => !/(?:^|\.)random_/.test(block));
     if (address === undefined) return undefined;
-    const found = (this.#plan.resource_changes ?? []).find((one) => withoutKeys(one.address) === withoutKeys(address));
+    const [found] = this.#instancesOf([withoutKeys(address)]);
     return nameOf(found?.change.after) ?? address;
   }
 
   /** Addresses of the objects, changed or not, that have this name in one of these lists. */
   listing(name: string, attributes: readonly string[]): string[] {
-    return (this.#plan.resource_changes ?? [])
-      .filter(({ change }) => attributes.some((attribute) => listField(change.after, attribute).includes(name)))
-      .map(({ address }) => address);
+    const listed = ({ change }: ResourceChange) =>
+      attributes.flatMap((attribute) => listField(change.after, attribute)).filter((one) => typeof one === 'string');
+    return this.#withKeys(`listed in ${attributes}`, listed, [name]).map(({ address }) => address);
   }
 
   /** True when this plan destroys an object that these attributes name. */
@@ -126,7 +148,7 @@ export class Surroundings {
   sourceOf(raw: ResourceChange, attribute: string, type: string): ResourceChange | undefined {
     const blocks = this.#references.of(raw, attribute).filter((address) => address.includes(`data.${type}.`));
     if (blocks.length === 0) return undefined;
-    const found = (this.#plan.resource_changes ?? []).filter(({ address }) => blocks.includes(withoutKeys(address)));
+    const found = this.#instancesOf(blocks);
     return found.length === 1 ? found[0] : undefined;
   }
 
@@ -146,19 +168,17 @@ export class Surroundings {
   /** The instance that a reference without a key means: the only one, or the one with the key of the object itself. */
   #instanceOf(block: string, { index }: ResourceChange): string {
     if (index === null || index === undefined || block.endsWith(']')) return block;
-    this.#addresses ??= new Set((this.#plan.resource_changes ?? []).map(({ address }) => address));
+    this.#addresses ??= new Set(this.all.map(({ address }) => address));
     return this.#addresses.has(block) ? block : `${block}[${JSON.stringify(index)}]`;
   }
 
   /** Objects of a type that belong to what these attributes name, or are it, and that stay or are created. */
   counterparts(raw: ResourceChange, attributes: readonly string[], type: RegExp): ResourceChange[] {
-    const wanted = new Set([raw.address, ...this.objectsIn(raw, attributes)]);
-    return (this.#plan.resource_changes ?? []).filter(
-      (one) =>
-        type.test(one.type) &&
-        isRecord(one.change.after) &&
-        [...this.objectsIn(one, attributes), ...identitiesOf(one)].some((text) => wanted.has(text)),
-    );
+    const named = (one: ResourceChange) =>
+      type.test(one.type) && isRecord(one.change.after)
+        ? [...this.objectsIn(one, attributes), ...identitiesOf(one)]
+        : [];
+    return this.#withKeys(`${type} of ${attributes}`, named, [raw.address, ...this.objectsIn(raw, attributes)]);
   }
 }
 

@@ -1,7 +1,10 @@
 // ACL policies of Vault and OpenBao: what a text grants, and where that differs from another.
 import { type PolicyRule, readPolicy } from '../../../engine/formats/index.js';
+import { groupBy } from '../../../lib/index.js';
 import { canonical } from '../../value/equal.js';
 import { isRecord, isUnset } from '../../value/json.js';
+import { rememberedWith } from '../../value/remembered.js';
+import { PatternIndex } from './pattern-index.js';
 import { byPriority, commonPaths, matches, type Pattern, patternOf } from './patterns.js';
 
 /** All rules for one pattern. */
@@ -16,15 +19,15 @@ interface Grant extends Pattern {
 /** Ordered by priority. */
 type Acl = readonly Grant[];
 
-/** A comparison takes every pair of rules, at every depth. */
+/** A comparison takes every pair of overlapping rules, at every depth. */
 const MOST_RULES = 2000;
 const MOST_SEGMENTS = 64;
 
 /** Undefined for a policy that cannot be read, or is too large to compare. */
 export function parseAcl(text: string): Acl | undefined {
-  const byPath = new Map<string, PolicyRule[]>();
+  let byPath: Map<string, PolicyRule[]>;
   try {
-    for (const rule of readPolicy(text)) byPath.set(rule.path, [...(byPath.get(rule.path) ?? []), rule]);
+    byPath = groupBy(readPolicy(text), ({ path }) => [path]);
   } catch {
     return undefined;
   }
@@ -58,9 +61,13 @@ function partsOfItem(item: unknown): string[] {
   return Array.isArray(item) ? [canonical(item)] : partsOf(item);
 }
 
+const indexOf = rememberedWith((acl: Acl) => new PatternIndex(acl));
+
 /** The one rule that decides about a path. */
 export function grantAt(acl: Acl, path: readonly string[]): Grant | undefined {
-  return acl.find((grant) => matches(grant, path));
+  return indexOf(acl)
+    .overlapping({ segments: path, isGlob: false })
+    .find((grant) => matches(grant, path));
 }
 
 export interface AclChange {
@@ -88,7 +95,7 @@ const WRITES = ['create', 'update', 'patch', 'sudo'];
 export function compareAcls(before: Acl, after: Acl): AclChange[] {
   const depth = 1 + Math.max(...[...before, ...after, ...ESCALATING].map(({ segments }) => segments.length));
   return [undefined, ...after].flatMap((has) =>
-    [undefined, ...before].flatMap((had) => {
+    [undefined, ...(has ? indexOf(before).overlapping(has) : before)].flatMap((had) => {
       const pair = [had, has].filter((one) => one !== undefined);
       const decides = (...within: Pattern[]) =>
         commonPaths([...pair, ...within], depth).some(

@@ -1,4 +1,5 @@
 // The three resources that `Administrators` declares for each person, as one finding.
+import { groupBy } from '../../../lib/index.js';
 import { ADMINISTRATORS } from '../../../schema/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
@@ -17,6 +18,7 @@ const valuesOf = ({ raw: { change } }: Reviewed) => change.after ?? change.befor
 /** Who is added or removed. A resource that only has the construct's address, and other values, is left to the other rules. */
 export function administratorsIn(items: readonly Reviewed[], masker: Masker): Administrator[] {
   const { resource, policy, mount, lockedUser } = ADMINISTRATORS;
+  const byAddress = groupBy(items, ({ raw }) => [raw.address]);
   return items.flatMap((entity) => {
     const { kind, address } = entity.change;
     const name = field(valuesOf(entity), 'name');
@@ -24,8 +26,8 @@ export function administratorsIn(items: readonly Reviewed[], masker: Masker): Ad
       entity.raw.type === 'vault_identity_entity' && listField(valuesOf(entity), 'policies').includes(policy);
     if (!isAdministrator || typeof name !== 'string' || (kind !== 'create' && kind !== 'delete')) return [];
     const partOf = (type: string, expected: Readonly<Record<string, string>>) =>
-      items
-        .filter(({ raw, change }) => raw.address === `${type}.${resource}["${name}"]` && change.kind === kind)
+      (byAddress.get(`${type}.${resource}["${name}"]`) ?? [])
+        .filter(({ change }) => change.kind === kind)
         .filter((item) => Object.entries(expected).every(([key, value]) => field(valuesOf(item), key) === value));
     const user = { path: `auth/${mount}/users/${name}`, ...(kind === 'create' && { data_json: lockedUser }) };
     const finding: Draft =

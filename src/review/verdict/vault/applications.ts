@@ -1,4 +1,5 @@
 // What the resources of an `Application` allow, as one sentence.
+import { groupBy } from '../../../lib/index.js';
 import { APPLICATION_PREFIX, periodOf, withoutPlaceholders } from '../../../schema/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import { isIssuerCheck } from '../../mask/sensitive-attributes.js';
@@ -50,11 +51,8 @@ export function applicationGains(items: readonly Reviewed[], around: Surrounding
   const all = around.all.filter(
     ({ type, mode, change }) => type.startsWith('vault_') && mode !== 'data' && change.after,
   );
-  const rolesByPolicy = new Map<string, ResourceChange[]>();
-  for (const role of all.filter(({ type }) => Object.hasOwn(ROLES, type))) {
-    for (const name of textsIn(role.change.after, ['token_policies']))
-      rolesByPolicy.set(name, [...(rolesByPolicy.get(name) ?? []), role]);
-  }
+  const roles = all.filter(({ type }) => Object.hasOwn(ROLES, type));
+  const rolesByPolicy = groupBy(roles, ({ change }) => textsIn(change.after, ['token_policies']));
   const shared = items.filter(({ raw, change }) => change.kind === 'create' && isShared(raw));
   const gains = all.flatMap((policy) => {
     const name = policy.type === 'vault_policy' ? (stringField(policy.change.after, 'name') ?? '') : '';

@@ -1,5 +1,6 @@
 // Judges the changed arguments of a `vault` resource by their meaning in the table.
 
+import { groupBy } from '../../../lib/index.js';
 import { parseDuration } from '../../../schema/index.js';
 import type { Reviewed } from '../../changes/resource-change.js';
 import type { Masker } from '../../mask/masker.js';
@@ -54,8 +55,9 @@ export function argumentFindings(
     .filter((name) => !others.some(({ about }) => about.includes(name)))
     .filter((name) => after[name] !== UNKNOWN || (around.isWritten(raw, name) ?? change.kind === 'update'))
     .filter((name) => comparable(raw.type, name, before[name]) !== comparable(raw.type, name, after[name]));
+  const byEffect = groupBy(changed, (name): string[] => [effectOf(raw.type, name, before[name], after[name])]);
   const findings = Object.entries(EFFECTS).flatMap(([effect, [code, reason]]): Draft[] => {
-    const names = changed.filter((name) => effectOf(raw.type, name, before[name], after[name]) === effect);
+    const names = byEffect.get(effect) ?? [];
     if (names.length === 0 || (isUnused && effect !== 'unknown')) return [];
     return [
       {

@@ -1,5 +1,6 @@
 // What each argument of the provider `vault` means, for the resources that Quorate generates. Names, defaults and
 // replacements are those of version 5.9.0; test/e2e/parts/review/vault-provider.test.ts compares them with it.
+import { remembered } from '../../value/remembered.js';
 
 /**
  * `trust`: who or what the cluster believes. `lifetime`: for how long. `clients`: how they must call, or what they get.
@@ -206,8 +207,10 @@ export function isKnownType(type: string): boolean {
   return Object.hasOwn(TYPES, type);
 }
 
+const namesIn = remembered((cell) => new Set(cell.split(/\s+/)));
+
 function lists(type: string, column: keyof Row, name: string): boolean {
-  return [COMMON, ...(TYPES[type] ?? [])].some((row) => row[column]?.split(/\s+/).includes(name));
+  return [COMMON, ...(TYPES[type] ?? [])].some((row) => namesIn(row[column] ?? '').has(name));
 }
 
 /** Undefined for an argument that the table does not have. */

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareAcls, grantAt, parseAcl } from '../../../../src/review/verdict/vault/acl.js';
+import { PatternIndex } from '../../../../src/review/verdict/vault/pattern-index.js';
+import { commonPaths, patternOf } from '../../../../src/review/verdict/vault/patterns.js';
 import { reviewSynthetic, update } from '../../../support/review/review.js';
 
 const rule = (path: string, capabilities: string, more = '') =>
@@ -29,6 +31,18 @@ test('a gain is reported exactly if some path gains', () => {
     expect(compareAcls(before, after).some(({ kind }) => kind === 'gain')).toBe(gains);
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
+});
+
+test('the index finds exactly the patterns that share a path with another', () => {
+  const segment = fc.constantFrom('a', 'ab', 'b', '+', '');
+  const pattern = fc
+    .tuple(fc.array(segment, { minLength: 1, maxLength: 3 }), fc.constantFrom('', '*'))
+    .map(([segments, end]) => patternOf(segments.join('/') + end));
+  const property = fc.property(fc.array(pattern, { maxLength: 12 }), pattern, (all, other) => {
+    const sharing = all.filter((one) => commonPaths([one, other], 4).length > 0);
+    expect(new PatternIndex(all).overlapping(other)).toEqual(sharing);
+  });
+  fc.assert(property, { seed: 1, numRuns: 2_000 });
 });
 
 test.each([
