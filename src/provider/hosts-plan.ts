@@ -57,7 +57,7 @@ export function hostsWarning(steps: readonly MembershipStep[], rolling: boolean)
   const weak = steps.find(({ voters, quorum, tolerance }) => voters > quorum && voters > 3 && tolerance === 0);
   if (weak === undefined) return null;
   return [
-    'for a moment no host may fail',
-    `Tolerance is counted in hosts. After "${weak.step}" there are ${weak.voters} voters, and the loss of one host can break the quorum of ${weak.quorum}.`,
+    'for some seconds, no server may fail',
+    `While its old and its new node both vote, one server has two of ${weak.voters} votes. With five servers, one may fail at any moment.`,
   ];
 }

@@ -14,7 +14,7 @@ import {
   votingOf,
 } from '../cluster/index.js';
 import { engineCapabilities, isUnknownRelease } from '../engine/index.js';
-import { readAtStart, withShortfall } from '../schema/index.js';
+import { readAtStart, runOptions, withShortfall } from '../schema/index.js';
 import type { quorateCluster, StateOf } from '../schema/resources/index.js';
 import { isOnlyDrift } from './convergence.js';
 import type { PlanOf } from './framework/index.js';
@@ -92,7 +92,9 @@ export function planMembership(
       : 'unknown';
   const foreseen = rolling && usual !== 'unknown' ? [...rolling, ...usual] : usual;
   const steps = foreseen.length === 0 ? starting(before, secondLeads) : foreseen;
-  const weakest = hosts && steps !== 'unknown' ? hostsWarning(steps, Boolean(rolling)) : null;
+  // `quorate deploy` says it in the review, and would show this warning only when that moment has passed.
+  const isReviewed = runOptions(process.env).deploying && !rolling;
+  const weakest = hosts && steps !== 'unknown' && !isReviewed ? hostsWarning(steps, Boolean(rolling)) : null;
   if (weakest) ctx.warn(...weakest);
   // Neither members nor settings explain why the cluster differs.
   const isUnexplained = prior?.converged === false && steps.length === 0 && !isOnlyDrift(prior.drift);

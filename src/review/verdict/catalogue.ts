@@ -116,6 +116,7 @@ export const CATALOGUE = {
     'note',
     'Once a node of the new version has been active, a rollback requires a restore.',
   ),
+  'QRV-QUORUM-BRIEF': rule('quorum', 'note', 'For some seconds, a cluster of three nodes cannot lose a server.'),
   'QRV-ACCESS-NARROWED': rule('destruction', 'note', 'An ACL policy allows less than before.'),
   'QRV-ENGINE-UNSUPPORTED': rule('security', 'note', 'The engine gets no more fixes, or has known vulnerabilities.'),
   'QRV-INTERNET-FACING': rule('security', 'note', 'Something new is meant to be reached from the internet.'),

@@ -57,13 +57,11 @@ export function pullRequests(scenario: Scenario): void {
   if (EVERYTHING)
     test('a downgrade is blocked', () => reviewed('blocked', 'QRT-DOWNGRADE', STACK, `'${OLD}'`, "'2.6.2'"));
 
-  test('a patch upgrade needs approval only because no server may fail meanwhile', async () => {
+  test('a patch upgrade needs no approval, and says that no server may fail for some seconds', async () => {
     const title = `prod: openbao ${OLD} → ${NEW}, blue/green`;
-    const { review, report, file } = await reviewed('approval', title, STACK, `'${OLD}'`, `'${NEW}'`);
+    const { report, file } = await reviewed('changes', title, STACK, `'${OLD}'`, `'${NEW}'`);
     scenario.approvedUpgrade = file;
-    expect(review.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
-      { code: 'QRV-QUORUM-TOLERANCE' },
-    ]);
+    expect(report).toMatch(/QRV-QUORUM-BRIEF .*for some seconds, no server may fail\n +With five nodes/);
     expect(report).toMatch(/writes pause for 1 to 2 s, or longer under load$/m);
   });
 }

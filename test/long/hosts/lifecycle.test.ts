@@ -175,8 +175,8 @@ for (const { kind, possible, timeout, speed } of KINDS.filter((one) => one.kind 
 
     test('blue/green to another version on the same hosts loses no write, and its plan counts in hosts', async () => {
       const text = await counting(() => deploy(present.servers, ENGINE.version));
-      expect(text).toContain('for a moment no host may fail');
-      expect(text).toContain('QRV-QUORUM-TOLERANCE');
+      expect(text).toContain('for some seconds, no server may fail');
+      expect(text).toContain('QRV-QUORUM-BRIEF');
     });
 
     test('after a power cut of all hosts the nodes start by themselves, and one command makes the cluster whole', async () => {

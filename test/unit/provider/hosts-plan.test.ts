@@ -31,7 +31,7 @@ describe('blue/green', () => {
     const steps = stepsOnto('');
     const figures = new Set(steps.map(({ voters, tolerance }) => `${voters}: ${tolerance}`));
     expect([...figures].sort()).toEqual(['3: 1', '4: 0', '5: 1', '6: 1']);
-    expect(hostsWarning(steps, false)?.[1]).toContain('there are 4 voters');
+    expect(hostsWarning(steps, false)?.[1]).toContain('two of 4 votes');
   });
 
   test('onto other hosts one may fail at every step', () => {

@@ -48,12 +48,22 @@ export function membershipFindings(ctx: QuorumContext, masker: Masker): Draft[] 
     return [{ code: 'QRV-QUORUM-LOST', address, title, fix }];
   }
   if (tolerance >= Math.min(1, start)) return [];
-  const step = masker.text(worst.step);
   if (tolerance < 0) {
-    const title = say`"${step}" leaves fewer live voters than its quorum of ${worst.quorum}`;
+    const title = say`"${masker.text(worst.step)}" leaves fewer live voters than its quorum of ${worst.quorum}`;
     return [{ code: 'QRV-QUORUM-LOST', address, title }];
   }
-  return [{ code: 'QRV-QUORUM-TOLERANCE', address, title: say`after "${step}" no voter may fail for a while` }];
+  if (ctx.deadBefore > 0) {
+    const title = say`for a while, no further node may fail`;
+    return [{ code: 'QRV-QUORUM-TOLERANCE', address, title, fix: say`To avoid that, repair the cluster first.` }];
+  }
+  // Three nodes cannot do better, so a reviewer has nothing to decide.
+  if (votersBefore === REDUNDANT && membershipPlan.steps.every(({ voters }) => voters >= REDUNDANT)) {
+    const fix = say`With five nodes, one may fail at any moment.`;
+    return [{ code: 'QRV-QUORUM-BRIEF', address, title: say`for some seconds, no server may fail`, fix }];
+  }
+  const title = say`for a while, no node may fail: ${worst.voters} vote, and the quorum is ${worst.quorum}`;
+  const fix = say`To avoid that, keep five nodes, or give each server a second address in \`nodeAddresses\`.`;
+  return [{ code: 'QRV-QUORUM-TOLERANCE', address, title, fix }];
 }
 
 type Step = Extract<MembershipPlan, { state: 'known' }>['steps'][number];

@@ -211,6 +211,18 @@ describe('the steps of the convergence', () => {
     expect(findingWith(review, 'QRV-QUORUM-LOST').title).toContain('remove old b');
   });
 
+  it.each([
+    ['a server with two of four votes', step('remove old c', 4, 3, 0)],
+    ['a restart', step('restart a', 3, 2, 0)],
+  ])('need no approval for what three nodes cannot avoid: %s', (_, weakest) => {
+    const review = reviewSynthetic(blueGreen({ membershipPlan: [weakest, step('remove old a', 3, 2, 1)] }));
+    expect(review.exit_code).toBe(2);
+    expect(findingWith(review, 'QRV-QUORUM-BRIEF')).toMatchObject({
+      title: 'for some seconds, no server may fail',
+      cure: expect.stringContaining('five nodes'),
+    });
+  });
+
   it('need approval when one of them leaves no tolerance', () => {
     const review = reviewSynthetic(
       blueGreen({ membershipPlan: [step('remove old a', 2, 2, 0), step('join new a', 3, 2, 1)] }),
