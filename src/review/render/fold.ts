@@ -1,6 +1,7 @@
 // Decides which changes an overview makes redundant. Whatever is not known to be redundant stays.
 import { gainsPrefix } from '../../schema/index.js';
 import type { AttributeChange, Change } from '../model.js';
+import { UNKNOWN } from '../value/show.js';
 
 /** Attributes of Quorate's resources that follow from the engine, the image or the machines. */
 const DERIVED =
@@ -24,6 +25,13 @@ export function foldChanges(changes: readonly Change[]): { shown: Change[]; fold
     attributes: change.attributes.filter((attribute) => !isRedundant(change, attribute)),
   }));
   return { shown: brief.filter((change) => !isRoutine(change)), folded: brief.filter(isRoutine) };
+}
+
+/** A new object without the attributes that only the apply will tell. The same object if it has none. */
+export function withoutComputed(change: Change): Change {
+  const isComputed = ({ unknown, meaning, after }: AttributeChange) => unknown && meaning === null && after === UNKNOWN;
+  if (change.kind !== 'create' || !change.attributes.some(isComputed)) return change;
+  return { ...change, attributes: change.attributes.filter((attribute) => !isComputed(attribute)) };
 }
 
 function isRedundant(change: Change, { path, action, before, unknown, meaning }: AttributeChange): boolean {

@@ -2,7 +2,7 @@ import type { Colour, Paint } from '../../../schema/index.js';
 import { counted, listed } from '../../mask/safe-text.js';
 import type { Change, Review } from '../../model.js';
 import { explanationOf, notListed } from '../details.js';
-import { foldChanges } from '../fold.js';
+import { foldChanges, withoutComputed } from '../fold.js';
 import { rowsOf } from '../groups.js';
 import { attributeLines } from '../markdown/change.js';
 import { typesOf } from '../modules.js';
@@ -52,7 +52,8 @@ const KIND_COLOURS: Readonly<Record<Change['kind'], Colour>> = {
 };
 
 /** One block for each object. A large group of similar objects is one block. */
-function changeBlocks(changes: readonly Change[], paint: Paint): string[] {
+function changeBlocks(all: readonly Change[], paint: Paint): string[] {
+  const changes = all.map(withoutComputed);
   return rowsOf(changes).flatMap((row) => {
     const group = typeof row === 'number' ? { indexes: [row] } : row;
     const members = group.indexes.flatMap((index) => changes[index] ?? []);

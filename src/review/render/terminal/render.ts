@@ -4,7 +4,7 @@ import { type Decision, engineChange, type Finding, type Review, type Severity }
 import { projectsOf } from '../../projects/join.js';
 import { isRefused } from '../../verdict/failed-plan.js';
 import { withSubject } from '../../verdict/headline.js';
-import { foldChanges } from '../fold.js';
+import { foldChanges, withoutComputed } from '../fold.js';
 import { type FindingGroup, findingGroups } from '../groups.js';
 import { needsTimeline, type Overview, overviewsOf, splitFindings } from '../overview.js';
 import { phasesOf } from '../phases.js';
@@ -76,7 +76,8 @@ function bodyOf(review: Review, paint: Paint, { verbose = false, details = false
   const changes = isWhole
     ? review.changes.map((change) => changeBlock(change, paint, verbose))
     : (isBrief ? foldedBlocks : summarizedBlocks)(review.changes, paint);
-  const isFolded = isBrief || (!isWhole && review.changes.some(({ summarized }) => summarized));
+  const isFolded =
+    isBrief || (!isWhole && review.changes.some((one) => one.summarized || withoutComputed(one) !== one));
   const hint = isFolded ? paint('dim', ' (--details shows every attribute and step)') : '';
   const rest = [
     section(`${paint('bold', changesTitle(review))}${hint}`, changes),
