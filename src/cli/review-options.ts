@@ -41,7 +41,7 @@ export function addVariableOptions(command: Command): Command {
 
 /** `--details`, for every command that prints a review. */
 export function detailsOption(): Option {
-  return new Option('--details', 'show every changed attribute and every step in the review').default(false);
+  return new Option('--details', 'show every changed attribute, and every step with its reason').default(false);
 }
 
 /** `--format`, as one of the known forms. */

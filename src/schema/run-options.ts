@@ -21,6 +21,8 @@ export interface RunOptions {
   readonly restoring?: string | undefined;
   /** Ids of the machines, with commas, whose servers the refresh did not find. The plan assumes that they were deleted. */
   readonly deletedServers?: string | undefined;
+  /** `--details`: a deploy reports every step with the planner's reason. */
+  readonly details?: boolean | undefined;
 }
 
 export const RUN_VARIABLES: Readonly<Record<keyof RunOptions, string>> = {
@@ -33,6 +35,7 @@ export const RUN_VARIABLES: Readonly<Record<keyof RunOptions, string>> = {
   allowOlder: 'QUORATE_ALLOW_OLDER',
   restoring: 'QUORATE_RESTORING',
   deletedServers: 'QUORATE_DELETED_SERVERS',
+  details: 'QUORATE_DETAILS',
 };
 
 /** The variables that give these options to another process. */
@@ -57,6 +60,7 @@ export function runOptions(env: NodeJS.ProcessEnv) {
     allowOlder: read('allowOlder'),
     restoring: read('restoring'),
     deletedServers: read('deletedServers'),
+    details: read('details') === '1',
   } satisfies Required<RunOptions>;
 }
 

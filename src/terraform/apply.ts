@@ -20,6 +20,8 @@ export interface ApplyView {
   waits(address: string, action: string, awaited: string): void;
   /** A progress message of the Quorate provider, with the phase if it is a step of a convergence. */
   progress(line: string, phase?: string): void;
+  /** Whether such a message would be left out. @default all are shown */
+  hides?(phase?: string): boolean;
   /** Resolves when everything has been shown. */
   close(): Promise<void>;
 }
@@ -182,7 +184,7 @@ class WatchedView implements Omit<ApplyView, 'waits' | 'close'> {
 
   progress(line: string, phase?: string): void {
     this.#latest = line;
-    this.#heartbeat.reset();
+    if (!this.view.hides?.(phase)) this.#heartbeat.reset();
     this.view.progress(line, phase);
   }
 
@@ -262,7 +264,7 @@ export function describeChange(address: string, action: string): string {
 
 /** Prints one line per event, for logs and pipes. */
 export class LinesView implements ApplyView {
-  constructor(private readonly note: CommandIO['note']) {}
+  constructor(protected readonly note: CommandIO['note']) {}
 
   started(address: string, action: string): void {
     this.note(`${describeChange(address, action)} …`);
@@ -280,7 +282,7 @@ export class LinesView implements ApplyView {
     this.note(`${describeChange(address, action)}: waits for ${awaited}`);
   }
 
-  progress(line: string): void {
+  progress(line: string, _phase?: string): void {
     this.note(`  ${line}`);
   }
 

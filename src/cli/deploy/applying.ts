@@ -1,13 +1,13 @@
 // The phases that apply an approved plan, and those that follow the apply. Rare ones are loaded on demand.
 import { drawsLists, isCi } from '../../lib/index.js';
 import { githubContext, postApplyResult } from '../../review/index.js';
-import { reasonOf } from '../../schema/index.js';
-import { applyPlan, awaitedBy, LinesView } from '../../terraform/apply.js';
+import { reasonOf, runOptions } from '../../schema/index.js';
+import { type ApplyView, applyPlan, awaitedBy, LinesView } from '../../terraform/apply.js';
 import { withHeartbeat } from '../../terraform/heartbeat.js';
 import { printError } from '../exit.js';
 import { approvalOf } from './approval.js';
 import { cloudServiceChange, createsLab, newCustodyOf } from './planned-resources.js';
-import { hasSucceeded, isUndecided, type Phase } from './runner.js';
+import { hasSucceeded, isUndecided, type Phase, type Run } from './runner.js';
 
 const STOPPING = '\nTerraform was asked to stop. It finishes what it is doing and saves the state: wait for it.';
 const VARIABLES_NOT_KEPT =
@@ -32,9 +32,8 @@ export const applyChanges: Phase = {
   title: 'apply the plan',
   applies: isUndecided,
   async run(run) {
-    const { io, options, plan } = run;
-    const { PhaseView } = await import('./views.js');
-    const view = drawsLists(io) && !options.json && !isCi(io) ? new PhaseView(io.note) : new LinesView(io.note);
+    const { io, plan } = run;
+    const view = await viewOf(run);
     let isStopping = false;
     const onInterrupt = () => {
       if (!isStopping) io.note(STOPPING);
@@ -44,6 +43,13 @@ export const applyChanges: Phase = {
     run.result = run.applied.succeeded ? 'applied' : 'failed';
   },
 };
+
+/** A live list erases the steps, so their details need lines. */
+async function viewOf({ io, options }: Run): Promise<ApplyView> {
+  const { PhaseLinesView, PhaseView } = await import('./views.js');
+  if (drawsLists(io) && !options.json && !options.details && !isCi(io)) return new PhaseView(io.note);
+  return options.details || runOptions(io.env).details ? new LinesView(io.note) : new PhaseLinesView(io.note);
+}
 
 export const warnOfVariables: Phase = {
   title: 'warn that a repair does not have the variables of the command line',

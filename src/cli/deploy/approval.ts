@@ -9,8 +9,10 @@ import { ask } from '../confirm.js';
 import { type Acknowledged, acknowledgedInBase, readAcknowledgements } from '../review/acknowledgements.js';
 import { unacknowledgedMountDeletion } from './mount-deletion.js';
 import { noteHolders } from './planned-resources.js';
-import type { DeployRequest } from './request.js';
+import { assertConfirmable, type DeployRequest } from './request.js';
 import { isUndecided, type Phase, type Run } from './runner.js';
+
+const UNATTENDED = 'Add --auto-approve, or --approved FILE to apply a review that was approved.';
 
 export const checkReview: Phase = {
   title: 'check that the review allows the plan, or that it is the approved one',
@@ -77,8 +79,13 @@ export function acknowledgedFor({ io, options, approved }: DeployRequest): Ackno
   return { acknowledgements: approved === null ? entries : reliedOnBy(approved, entries) };
 }
 
-/** Asks on the terminal, unless the deploy was approved beforehand. Any answer but "yes" declines it. */
+/**
+ * Asks on the terminal, unless the deploy was approved beforehand. Any answer but "yes" declines it.
+ *
+ * @throws QuorateError `QRT-CONFIRM` without a terminal
+ */
 export async function confirm(run: Run, question: string): Promise<void> {
+  assertConfirmable(run, `a deploy of ${run.stack}`, UNATTENDED);
   if (!run.asks || (await ask(`\n${question} Only "yes" is accepted: `)) === 'yes') return;
   run.io.note('Nothing was changed.');
   run.result = 'declined';

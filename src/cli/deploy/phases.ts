@@ -50,10 +50,7 @@ const DESTROY: Phases = [
 
 /** Returns the exit code. @throws QuorateError of the request, and of any phase */
 export async function deploy(io: CommandIO, stack: string, options: DeployOptions): Promise<number> {
-  const request = readRequest(io, stack, options);
-  const fix = 'Add --auto-approve, or --approved FILE to apply a review that was approved.';
-  assertConfirmable(request, `a deploy of ${stack}`, fix);
-  return await runPhases(DEPLOY, request);
+  return await runPhases(DEPLOY, readRequest(io, stack, options));
 }
 
 /** Returns the exit code. @throws QuorateError of the request, and of any phase */

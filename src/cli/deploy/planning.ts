@@ -24,6 +24,7 @@ export const planChanges: PlanPhase = {
       rehearsal,
       deploying: true,
       destroying: false,
+      details: options.details || undefined,
       rebuildState: options.rebuildState ? originalName(io.cwd, environment) : undefined,
       allowOlder: options.allowOlder ? originalName(io.cwd, environment) : undefined,
     };

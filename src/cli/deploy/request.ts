@@ -46,9 +46,13 @@ export function readRequest(io: CommandIO, stack: string, options: DeployOptions
   return { io, stack, environment, options, rehearsal, approved, asks };
 }
 
+export function canAsk({ io, options, approved, asks }: DeployRequest): boolean {
+  return asks && (approved !== null || (io.interactive && !options.json));
+}
+
 /** @throws QuorateError `QRT-CONFIRM` when the operator has to be asked, and cannot be */
-export function assertConfirmable({ io, options, approved, asks }: DeployRequest, what: string, fix: string): void {
-  if (!asks || approved !== null || (io.interactive && !options.json)) return;
+export function assertConfirmable(request: DeployRequest, what: string, fix: string): void {
+  if (!request.asks || canAsk(request)) return;
   throw new QuorateError('QRT-CONFIRM', `${what} has to be confirmed, and there is no terminal to ask on`, fix);
 }
 

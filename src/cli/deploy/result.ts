@@ -56,7 +56,7 @@ function withoutErrorLabel(error: string): string {
   return awaitedBy(error) ? error.replace(/^Error: /, '') : error;
 }
 
-async function linesOf({ io, stack: name, review, result, applied }: Run): Promise<readonly string[]> {
+async function linesOf({ io, options, stack: name, review, result, applied }: Run): Promise<readonly string[]> {
   if (result === 'nothing') return [`${name}: nothing to do`];
   if (!applied) return [];
   const after = `after ${applied.seconds.toFixed(1)} s`;
@@ -69,7 +69,7 @@ async function linesOf({ io, stack: name, review, result, applied }: Run): Promi
   const { create, update, destroy } = review.counts;
   const unread = (error: unknown) => [`the report of this deploy cannot be read: ${reasonOf(error)}`];
   // A live list has erased these lines of the provider; a log still has them.
-  const measured = drawsLists(io) ? await measuredOf(io, review).catch(unread) : [];
+  const measured = drawsLists(io) && !options.details ? await measuredOf(io, review).catch(unread) : [];
   const values = Object.entries(applied.outputs).map(
     ([key, value]) => `${key} = ${typeof value === 'string' ? value : JSON.stringify(value)}`,
   );

@@ -15,6 +15,7 @@ import { configurationStackIn } from '../../terraform/configuration-stacks.js';
 import type { SynthesisedStack } from '../../terraform/synthesis.js';
 import { ask } from '../confirm.js';
 import { stackInBucket } from '../state-bucket.js';
+import { canAsk } from './request.js';
 import type { LockedRequest } from './runner.js';
 
 const withCluster = z.object({ resource: z.object({ quorate_cluster: z.looseObject({}) }) });
@@ -59,9 +60,9 @@ async function prepare(request: LockedRequest, stack: StackInBucket, hasStore: b
 }
 
 /** An approved review does not cover it: no plan has this bucket. */
-async function confirmBucket({ options, asks }: LockedRequest): Promise<void> {
-  if (options.autoApprove) return;
-  if (!asks) {
+async function confirmBucket(request: LockedRequest): Promise<void> {
+  if (request.options.autoApprove) return;
+  if (!canAsk(request)) {
     throw new QuorateError(
       'QRT-CONFIRM',
       "the state's bucket has to be confirmed, and there is no terminal to ask on",

@@ -1,5 +1,5 @@
 import type { Phase } from '../../cluster/index.js';
-import { type ApplyView, describeChange, isCluster, WAITING } from '../../terraform/apply.js';
+import { type ApplyView, describeChange, isCluster, LinesView, WAITING } from '../../terraform/apply.js';
 import { LiveList } from '../render/live-list.js';
 
 const CREATE = 'create and update resources';
@@ -32,6 +32,31 @@ const TITLES: Readonly<Record<string, string | null>> = {
   settle: null,
   sweep: null,
 } satisfies Record<Phase, string | null>;
+
+/** The line that a step of this phase begins, if any. A rollout repeats some whenever the members change. */
+function newTitle(phase: string, shown: ReadonlySet<string>): string | undefined {
+  const title = TITLES[phase];
+  return title && !([SETTINGS, RECONFIGURE].includes(title) && shown.has(title)) ? title : undefined;
+}
+
+/** For logs and pipes: a line for each resource, each phase and each other message, but none for a single step. */
+export class PhaseLinesView extends LinesView {
+  private readonly shown = new Set<string>();
+  private title: string | undefined;
+
+  hides(phase = ''): boolean {
+    return Object.hasOwn(TITLES, phase) && [undefined, this.title].includes(newTitle(phase, this.shown));
+  }
+
+  override progress(line: string, phase = ''): void {
+    if (this.hides(phase)) return;
+    const title = newTitle(phase, this.shown);
+    super.progress(title === undefined ? line : `${title} …`);
+    if (title === undefined) return;
+    this.title = title;
+    this.shown.add(title);
+  }
+}
 
 interface Line {
   readonly title: string;
@@ -80,9 +105,8 @@ export class PhaseView implements ApplyView {
   }
 
   progress(line: string, phase = ''): void {
-    const title = TITLES[phase];
-    // A rollout repeats these whenever the members change.
-    if (title && !([SETTINGS, RECONFIGURE].includes(title) && this.shown.has(title))) this.enter(title);
+    const title = newTitle(phase, this.shown);
+    if (title) this.enter(title);
     if (phase === 'notice' || line.startsWith('QRT-')) this.list.afterwards(() => this.print(`  ${line}`));
     else if (this.line) this.list.detail(this.line.title, line);
     else if (phase === WAITING) this.print(`  ${line}`);

@@ -239,7 +239,7 @@ async function runOne(
   const entry = { step, reason, voters, quorum, tolerance: Math.max(0, tolerance) };
   convergence.waits.ended();
   convergence.follow?.(step);
-  convergence.progress(`${describeStep(step)}: ${reason}`, phase);
+  convergence.progress(convergence.isBrief ? describeStep(step) : `${describeStep(step)}: ${reason}`, phase);
   await convergence.journal.record({ ...entry, state: 'started' });
   try {
     await runStep(convergence, step);

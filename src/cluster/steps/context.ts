@@ -18,6 +18,8 @@ export interface StepContext {
   readonly progress: (line: string, phase?: string) => void;
   /** Corrects only Quorate's own settings: a user's policy may have been changed in an emergency. @default false */
   readonly isRepair?: boolean;
+  /** Whether progress leaves out the planner's reasons and the single settings. @default false */
+  readonly isBrief?: boolean;
 }
 
 /** What a command needs to observe the cluster before it does anything. It holds no lock and changes nothing. */

@@ -61,9 +61,10 @@ export async function convergeCluster(
     const tryVersion = trialWithAuditLog(environment);
     return await withCluster(environment, spec, async (access) => {
       await preparePeerSeal({ access, spec, progress });
-      const context = { access, spec, lock, signal: operation.signal, progress };
+      const { repairOnly: isRepair, details } = runOptions(process.env);
+      // Nobody watches a repair, so its log has to explain it.
+      const context = { access, spec, lock, signal: operation.signal, progress, isBrief: !details && !isRepair };
       await discardSnapshots(context, strandedSnapshots);
-      const isRepair = runOptions(process.env).repairOnly;
       const deployed = await measured({ environment, access, spec, operation, progress }, (follow) =>
         converge({ ...context, journal, follow, until, tryVersion, isRepair }),
       ).catch(async (error: unknown) => {

@@ -5,7 +5,7 @@ import { tokensOf } from '../../support/configuration/tokens.js';
 import { CHECKOUT } from '../../support/package/project.js';
 import { footprintOf } from '../../support/platforms/hosts/servers.js';
 import { COPIES, initWithSetUp, SHARED } from '../../support/platforms/hosts/set-up.js';
-import { deployResult, OLD, type Scenario } from './scenario.js';
+import { deployResult, OLD, type Scenario, STEP } from './scenario.js';
 
 /** From an empty directory to a cluster with a secret. */
 export function firstDeploy(scenario: Scenario): void {
@@ -35,7 +35,11 @@ export function firstDeploy(scenario: Scenario): void {
     const { team } = scenario;
     const readme = readFileSync(join(CHECKOUT, 'README.md'), 'utf8').split('\n').slice(0, 30).join('\n');
     expect(readme).toMatch(/^npx quorate init --hosts \S+.*\nnpx quorate deploy prod/m);
+    team.lab.showsSteps = false;
     const printed = await team.deploy();
+    team.lab.showsSteps = true;
+    expect(printed).toMatch(/^ +initialize the cluster …$.*^ +join and verify nodes …$/ms);
+    expect(printed).not.toMatch(STEP);
     scenario.printed = printed;
     await team.logIn(printed);
     expect(printed).toMatch(/^prod: first deploy of openbao .*servers: .*seal: peers/ms);

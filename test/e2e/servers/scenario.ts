@@ -31,3 +31,6 @@ export async function journalOf(team: Team): Promise<{ kind: string; who: string
 export async function deployResult(team: Team, by = team.lab): Promise<string> {
   return JSON.parse(await team.succeeds(by, 'deploy', '--auto-approve', '--json')).result;
 }
+
+/** A line that a deploy prints only with details. */
+export const STEP = /^ +(?:join [abc]-|apply a setting)/m;

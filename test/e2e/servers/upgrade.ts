@@ -12,7 +12,7 @@ import { footprintOf } from '../../support/platforms/hosts/servers.js';
 import { COPIES, SHARED } from '../../support/platforms/hosts/set-up.js';
 import { describeOutcome, type Outcome, withStrictClients } from '../../support/platforms/hosts/strict-clients.js';
 import type { Team } from '../../support/platforms/hosts/team.js';
-import { deployResult, journalOf, NEW, OLD, type Scenario } from './scenario.js';
+import { deployResult, journalOf, NEW, OLD, type Scenario, STEP } from './scenario.js';
 
 const PROCESSES = "systemctl show -P MainPID 'quorate-*-agent.service' 'quorate-*-engine.service' | grep . | sort";
 /** The files of all nodes, without those that a running node writes by itself. */
@@ -113,7 +113,7 @@ export function upgrade(scenario: Scenario): void {
     await team.onAll('systemctl stop engines-first');
     elections = (await termOf(team)) - term;
     const text = clients.result;
-    expect(text).toContain('for a moment no host may fail');
+    expect(text).toMatch(STEP);
     // An unplanned election can take the place of the step-down.
     expect(new Set(text.match(/^ +step down \S+/gm)).size, text).toBeLessThanOrEqual(1);
     expect(text).not.toMatch(/^ +(restart|rotate the key)\b/m);

@@ -12,20 +12,20 @@ afterAll(() => project.remove());
 const stateOf = ({ dir }: SmallProject) => JSON.parse(readFileSync(path.join(dir, 'state.json'), 'utf8'));
 
 describe('quorate deploy', () => {
-  test('without a terminal says how to confirm, before it plans anything', async () => {
+  test('without a terminal says how to confirm, and applies nothing', async () => {
     const { exitCode, stderr } = await project.quorate(['deploy', 'small']);
     expect(exitCode).toBe(1);
     expect(stderr).toContain('QRT-CONFIRM');
     expect(stderr).toContain('--auto-approve');
-    expect(existsSync(path.join(project.dir, 'cdktf.out'))).toBe(false);
+    expect(existsSync(path.join(project.dir, 'state.json'))).toBe(false);
   });
 
-  test('applies the stack, reports what it created, and finds nothing to do the second time', async () => {
+  test('applies the stack, reports what it created, and needs no approval when there is nothing to do', async () => {
     const first = await project.quorate(['deploy', 'small', '--auto-approve']);
     expect(first.exitCode, first.all).toBe(0);
     expect(first.stderr).toContain('create terraform_data.data: done');
     expect(first.stdout).toMatch(/small: 1 created, 0 changed, 0 destroyed after [\d.]+ s\n {2}size = one/);
-    const second = await project.quorate(['deploy', 'small', '--auto-approve', '--json']);
+    const second = await project.quorate(['deploy', 'small', '--json']);
     expect(JSON.parse(second.stdout)).toMatchObject({
       environment: 'small',
       result: 'nothing',

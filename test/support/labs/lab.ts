@@ -122,6 +122,8 @@ export class Lab {
   }
 
   #command = 'bin/quorate.mjs';
+  /** Whether a deploy prints each step with its reason, which explains a failed test. */
+  showsSteps = true;
 
   private constructor(
     private readonly root: string,
@@ -270,6 +272,7 @@ export class Lab {
       DISABLE_VERSION_CHECK: '1',
       CI: '1',
       FORCE_COLOR: '0',
+      ...(this.showsSteps && { QUORATE_DETAILS: '1' }),
       QUORATE_LAB_SEAL: SEAL,
       // As on other platforms, clients reach standbys too.
       QUORATE_LAB_SPREAD: '1',

@@ -72,7 +72,7 @@ describe('a stack with AwsState in an empty account', () => {
     expect(await storeCheck.run({ project: dir, env: {}, environment: 'prod', configuration })).toEqual([
       { severity: 'ok', message: expect.stringContaining(announced) },
     ]);
-    expect((await call(deployCommand, dir, ['prod'])).stderr).toContain('QRT-CONFIRM');
+    expect((await call(deployCommand, dir, ['prod'], process.env)).stderr).toContain('QRT-CONFIRM');
     await expect(provide({})).rejects.toMatchObject({ code: 'QRT-CONFIRM' });
     expect(await exists()).toBe(false);
 

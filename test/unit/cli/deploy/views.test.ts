@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PhaseView } from '../../../../src/cli/deploy/views.js';
+import { PhaseLinesView, PhaseView } from '../../../../src/cli/deploy/views.js';
 import { LinesView, showStop } from '../../../../src/terraform/apply.js';
 
 const CLUSTER = 'quorate_cluster.cluster';
@@ -45,6 +45,23 @@ test('an upgrade takes one line per phase', async () => {
     '✔ retire old nodes',
     '✔ destroy resources',
   ]);
+});
+
+test('a log has a line for each phase and each other message, and tells the heartbeat which steps it leaves out', () => {
+  const lines: string[] = [];
+  const view = new PhaseLinesView((line) => void lines.push(line));
+  const hidden = 'preflight secure join trust waiting admit retire secure settle'.split(' ').filter((phase) => {
+    const isHidden = view.hides(phase);
+    view.progress(`a line of ${phase}`, phase);
+    return isHidden;
+  });
+  expect(lines).toEqual([
+    '  apply the engine settings …',
+    '  join and verify nodes …',
+    '  a line of waiting',
+    '  retire old nodes …',
+  ]);
+  expect(hidden).toEqual(['preflight', 'trust', 'admit', 'secure', 'settle']);
 });
 
 test('a failure marks its phase, and warnings stay', async () => {
