@@ -42,6 +42,8 @@ describe('quorate doctor', () => {
     const found = (check: string, text: string) =>
       expect(JSON.parse(text).checks).toContainEqual(expect.objectContaining({ check, result: 'warn' }));
     found('engine support', stdout);
+    const names = JSON.parse(stdout).checks.map(({ check }: { check: string }) => check);
+    for (const unused of ['go', 'engines', 'machines', 'load balancer', 'account']) expect(names).not.toContain(unused);
     const none = await call(doctorCommand, dir, ['staging', '--quiet'], process.env);
     expect(none).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('the project has no stack staging') });
   });

@@ -18,7 +18,7 @@ export const account: Check<'project'> = {
     if (environment === null) return [ok('specify an environment to check its account')];
     if (configuration === undefined) return [ok(`there is no stack ${environment} to check`)];
     const [request] = Object.values(synthesised.parse(configuration).resource.quorate_preflight ?? {});
-    if (request === undefined) return [ok(`${environment} needs none`)];
+    if (request === undefined) return [ok()];
     const hasSubnets = !request.subnet_ids.some((id) => id.includes('${'));
     const cloud = await accountOf([], request.site);
     const found = await cloud.preflight({ ...request, subnet_ids: hasSubnets ? request.subnet_ids : null });

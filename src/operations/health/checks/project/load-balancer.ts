@@ -20,7 +20,7 @@ export const loadBalancer: Check<'project'> = {
     if (environment === null) return [ok('specify an environment to have its address checked')];
     const stack = withBalancers.safeParse(configuration).data;
     const [declared] = Object.values(stack?.resource.quorate_load_balancer ?? {});
-    if (stack && !declared) return [ok(`${environment} has none on this host`)];
+    if (stack && !declared) return [ok()];
     const root = join(project, '.quorate');
     const found = await findBalancer(root, environment);
     const port = (declared ?? found?.record.options)?.port ?? PORTS.api;

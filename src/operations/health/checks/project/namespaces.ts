@@ -45,11 +45,12 @@ export async function judgeMachines(
   { project, environment: name, configuration }: Omit<ProjectObservation, 'env'>,
   missing: ReturnType<typeof machineProblem>,
 ): Promise<Finding> {
-  if (!missing) return ok('nspawn machines can be baked and booted');
   const stack = synthesized.safeParse(configuration).data;
-  if (stack === undefined || name === null) return warning(missing.problem, missing.fix, WORKSTATION);
-  const baked = Object.values(stack.resource.quorate_image).find(({ form }) => form === 'machine');
-  if (baked === undefined) return ok('this stack needs no nspawn machine on this host');
+  const baked = Object.values(stack?.resource.quorate_image ?? {}).find(({ form }) => form === 'machine');
+  if (name !== null && baked === undefined) return ok();
+  if (!missing) return ok('nspawn machines can be baked and booted');
+  if (stack === undefined || baked === undefined || name === null)
+    return warning(missing.problem, missing.fix, WORKSTATION);
   if (!baked.on_demand) return failure(missing.problem, missing.fix);
   const hosts = (stack.locals?.quorate_hosts ?? []).map(({ address }) => address);
   const why = await whyBaked(openEnvironment(project, name), baked.digest, hosts);

@@ -63,10 +63,12 @@ export const socketDirectory: Check<'project'> = {
   run: async () => [ok(await runtimeDirectory())],
 };
 
+/** This check and the next one are about no environment in particular. */
 export const go: Check<'project'> = {
   name: 'go',
   observes: 'project',
-  async run({ env }) {
+  async run({ env, environment }) {
+    if (environment !== null) return [];
     const output = await outputOf('go', ['version'], env);
     const version = /\bgo(\d\S*)/.exec(output ?? '')?.[1];
     if (version) return [ok(`Go ${version}`)];
@@ -78,7 +80,8 @@ export const go: Check<'project'> = {
 export const engines: Check<'project'> = {
   name: 'engines',
   observes: 'project',
-  async run({ env }) {
+  async run({ env, environment }) {
+    if (environment !== null) return [];
     const cached = (await listEngines({ env })).filter((engine) => engine.cached !== null);
     const names = cached.map(({ name, version }) => `${name}@${version}`);
     if (names.length > 0) return [ok(`in the cache: ${names.join(', ')}`)];

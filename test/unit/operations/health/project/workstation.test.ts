@@ -213,5 +213,5 @@ test('the load balancer is checked at the address and port of the stack, and not
   const taken = await check({ quorate_load_balancer: { balancer: { bind_address: '127.0.0.1', port } } });
   holder.close();
   expect(taken).toMatchObject({ severity: 'error', message: expect.stringContaining(`127.0.0.1:${port} is in use`) });
-  expect(await check({})).toMatchObject({ severity: 'ok', message: 'lab has none on this host' });
+  expect(await check({})).toEqual({ severity: 'ok' });
 });
