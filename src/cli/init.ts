@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import { isRateLimited, refreshReleaseData } from '../engine/index.js';
-import { type CommandIO, decodeText, privateCaFix, processIO } from '../lib/index.js';
-import { NEWEST_TESTED, shippedReleaseData, supportedMinorOf, supportGap } from '../schema/index.js';
+import { type CommandIO, decodeText, processIO } from '../lib/index.js';
+import type { EngineName } from '../schema/index.js';
 import { outputOf } from '../terraform/synthesis.js';
 import { ask } from './confirm.js';
 import { EXIT, runCommand, withExitCodes } from './exit.js';
 import { INSTANCE_TYPE } from './init/aws/stack.js';
+import { ENGINE_TITLES, type EngineOptions, startingRelease } from './init/engine.js';
 import {
   configurationLines,
   ignoredLines,
@@ -30,12 +30,10 @@ import {
   readPackage,
   withFork,
 } from './init/packages.js';
+import { refusal } from './init/questions.js';
 import { reviewWorkflow } from './init/review-workflow.js';
 import { assertComplete } from './init/set-up.js';
 import { additionsTo, isGuided, PLATFORM_NAMES, type TargetOptions, targetOf } from './init/target.js';
-
-/** How long the vendor may take. */
-const PATIENCE_MS = 10_000;
 
 const FOR_WORKFLOW = {
   git: '\nCommit the archive of Quorate: the workflow runs no install scripts, so it could not build the git URL.',
@@ -43,7 +41,7 @@ const FOR_WORKFLOW = {
     '\nThe workflow needs the archive of Quorate: move it into the project, install it from there, and commit it.',
 };
 
-interface InitOptions extends TargetOptions {
+interface InitOptions extends TargetOptions, EngineOptions {
   readonly install: boolean;
   readonly cdk: 'cdktf' | 'cdktn';
   readonly withConfiguration: boolean;
@@ -87,6 +85,9 @@ export function initCommand(io: CommandIO = processIO): Command {
   for (const option of ofAws) command.addOption(option);
   command
     .addOption(
+      new Option('--engine <name>', 'the engine of new stacks (default: openbao)').choices(Object.keys(ENGINE_TITLES)),
+    )
+    .addOption(
       new Option('--cdk <name>', 'CDKTF, or its fork CDK Terrain').choices(['cdktf', 'cdktn']).default('cdktf'),
     )
     .option('--yes', 'ask nothing: accept unknown host keys, and without --holders hold the key shares alone', false)
@@ -122,13 +123,14 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const style: ProjectStyle = { suffix, manager, withConfiguration, ...paths };
   const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
   const hasCluster = target?.parts.engine !== undefined;
-  const version = writesStack && !hasCluster ? await startingVersion(io, target ? 'prod' : 'lab') : undefined;
+  if (!writesStack || hasCluster) refuseEngine(options);
+  const release = writesStack && !hasCluster ? await startingRelease(io, options, target ? 'prod' : 'lab') : undefined;
   // A stack that exists already may take its share holders from anywhere, so its review must not wait for their files.
   const hasProd = exists('stacks/prod.ts') || (isProject && /['"`]prod['"`]/.test(programOf(cwd)));
   const workflow = reviewWorkflow(cwd, target === undefined && !hasProd, target?.deploy);
   const files = {
     ...(isEmpty && { 'package.json': NEW_PACKAGE.text }),
-    ...projectFiles(style, version, target),
+    ...projectFiles(style, release, target),
     [workflow.path]: workflow.text,
   };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
@@ -160,12 +162,13 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   } finally {
     if (key) io.print(key.notice);
   }
-  io.print(target?.next ?? nextOf(style));
+  io.print(target?.next ?? nextOf(style, release?.name));
   return EXIT.done;
 }
 
 /** For a project that has the stack `prod`. */
 async function extend(io: CommandIO, options: InitOptions): Promise<number> {
+  refuseEngine(options);
   const { lines, deploy } = await additionsTo(io, options, packageManagerOf(io.cwd).run);
   if (isGuided(options.platform)) {
     const { path, text, advice } = reviewWorkflow(io.cwd, false, deploy);
@@ -178,6 +181,12 @@ async function extend(io: CommandIO, options: InitOptions): Promise<number> {
   }
   io.print(lines.join('\n'));
   return EXIT.done;
+}
+
+function refuseEngine({ engine }: InitOptions): void {
+  if (engine === undefined) return;
+  const fix = 'Leave it out. To change the engine of a cluster, see node_modules/quorate/docs/guides/openbao.md.';
+  throw refusal('--engine is only for a new cluster, and the stack or the servers have one already', fix);
 }
 
 function write({ cwd, print }: CommandIO, name: string, text: string): void {
@@ -195,14 +204,14 @@ async function isConfirmed({ interactive, note }: CommandIO, changes: readonly s
   return false;
 }
 
-function nextOf({ manager: { run }, withConfiguration }: ProjectStyle): string {
+function nextOf({ manager: { run }, withConfiguration }: ProjectStyle, engine?: EngineName): string {
   const configure = [
     `  ${run} quorate exec lab -- ${run} quorate deploy lab-config`,
     `  ${' '.repeat(run.length)}                       secrets engines, logins and policies in it`,
   ];
   return [
     '\nNext:',
-    `  ${run} quorate deploy lab    three nodes of OpenBao on this host; stacks/lab.ts shows how to use Vault`,
+    `  ${run} quorate deploy lab    three nodes${engine ? ` of ${ENGINE_TITLES[engine]}` : ''} on this host`,
     ...(withConfiguration ? configure : []),
     `  ${run} quorate down lab      remove the lab`,
   ].join('\n');
@@ -253,34 +262,4 @@ function pathsOf(cwd: string): Pick<ProjectStyle, 'stacks' | 'output'> {
 function programOf(cwd: string): string {
   const file = programFileOf(cwd);
   return file !== undefined && existsSync(join(cwd, file)) ? decodeText(readFileSync(join(cwd, file))) : '';
-}
-
-/**
- * The version of OpenBao for new stacks: the newest patch release of the tested minor version, or of the newest one if
- * that gets no more fixes. Without the vendor it is the tested release, which needs no entry in the project's lock.
- */
-async function startingVersion({ env, note }: Pick<CommandIO, 'env' | 'note'>, stack: string): Promise<string> {
-  const tested = NEWEST_TESTED.openbao;
-  const fallBack = (why: string) => {
-    const gap = supportGap({ name: 'openbao', version: tested }, shippedReleaseData());
-    note(
-      `The stacks start on OpenBao ${tested}, which may be missing security fixes: ${why}\n` +
-        (gap ? `${gap.reason}; ${gap.take} is available. ` : '') +
-        `To get the newest safe release later, run \`npx quorate upgrade ${stack}\`.`,
-    );
-    return tested;
-  };
-  if (env['QUORATE_ENGINE_NEWS'] === 'off') return fallBack('QUORATE_ENGINE_NEWS is off');
-  note('reading the releases of openbao');
-  const signal = AbortSignal.timeout(PATIENCE_MS);
-  const { data, failures } = await refreshReleaseData(['openbao'], Date.now(), { env, signal });
-  const failure = failures.get('openbao');
-  if (failure && signal.aborted) return fallBack(`the vendor did not answer in ${PATIENCE_MS / 1000} s`);
-  // The limit is on the list of releases. The download of a known one still works.
-  if (failure && !isRateLimited(failure))
-    return fallBack([failure.message, privateCaFix(failure)].filter(Boolean).join('\n'));
-  const { newest } = supportedMinorOf(tested, data.openbao) ?? data.openbao.supported[0];
-  const doubt = failure ? ` as of ${data.openbao.as_of}: ${failure.message}` : '';
-  note(`The stacks start on OpenBao ${newest}, the newest safe patch release${doubt}.`);
-  return newest;
 }

@@ -19,7 +19,7 @@ export async function benchOfflineReview(runs: number): Promise<Figure[]> {
       'stacks/holders/a.asc': readFileSync(HOLDER, 'utf8'),
       'stacks/administrators/prod.txt': administrators,
     };
-    for (const [name, text] of Object.entries(projectFiles(style, version, { parts, files }))) {
+    for (const [name, text] of Object.entries(projectFiles(style, { name: 'openbao', version }, { parts, files }))) {
       mkdirSync(dirname(join(lab.dir, name)), { recursive: true });
       writeFileSync(join(lab.dir, name), text);
     }

@@ -1,9 +1,9 @@
-import { NEWEST_TESTED } from '../../schema/index.js';
+import { type EngineRelease, NEWEST_TESTED } from '../../schema/index.js';
 import { TEMPLATE } from './aws/stack.js';
 import { CONFIGURATION } from './configuration.js';
 import type { PackageManager } from './package-manager.js';
 import type { Production } from './platform-stacks.js';
-import { indented, prodStack } from './prod-stack.js';
+import { engineSource, indented, prodStack } from './prod-stack.js';
 
 /** Properties of a project that its files depend on. */
 export interface ProjectStyle {
@@ -90,7 +90,10 @@ app.synth();
 `;
 }
 
-const lab = (version: string) => `import { LocalBackend, TerraformOutput, TerraformStack } from 'cdktf';
+const LAB_SEALS = { openbao: 'Seal.static()', vault: 'Seal.transit()' };
+const OR_VAULT = `// Or Engine.vault('${NEWEST_TESTED.vault}') with Seal.transit().\n      `;
+
+const lab = (release: EngineRelease) => `import { LocalBackend, TerraformOutput, TerraformStack } from 'cdktf';
 import type { Construct } from 'constructs';
 import { Engine, HaCluster, Platform, Seal } from 'quorate';
 
@@ -101,9 +104,8 @@ export class LabStack extends TerraformStack {
     // Beside the lab's data, so that \`quorate down\` removes both.
     new LocalBackend(this, { path: \`../../../.quorate/\${id}/terraform.tfstate\` });
     const cluster = new HaCluster(this, 'vault', {
-      // Or Engine.vault('${NEWEST_TESTED.vault}') with Seal.transit().
-      engine: Engine.openbao('${version}'),
-      seal: Seal.static(),
+      ${release.name === 'vault' ? '' : OR_VAULT}engine: ${engineSource(release)},
+      seal: ${LAB_SEALS[release.name]},
       platform: Platform.local(),
       nodes: 3,
       ui: true,
@@ -131,12 +133,11 @@ const TSCONFIG = `{
 /**
  * The files of a project, by path.
  *
- * @param version of OpenBao
  * @param production its only stack; without one it has a lab, and a stack for AWS that is disabled
  */
 export function projectFiles(
   style: ProjectStyle,
-  version: string = NEWEST_TESTED.openbao,
+  release: EngineRelease = { name: 'openbao', version: NEWEST_TESTED.openbao },
   production?: Production,
 ): Readonly<Record<string, string>> {
   // cdktf and quorate run `app`. Node loads tsx itself, which is faster than npx.
@@ -145,8 +146,8 @@ export function projectFiles(
   return {
     'cdktf.json': `${JSON.stringify(cdktf, null, 2)}\n`,
     'main.ts': production ? prodMain(style) : main(style),
-    ...(!production && { 'stacks/lab.ts': lab(version) }),
-    'stacks/prod.ts': prodStack(version, parts),
+    ...(!production && { 'stacks/lab.ts': lab(release) }),
+    'stacks/prod.ts': prodStack(release, parts),
     ...files,
     'stacks/configuration.ts': CONFIGURATION,
     'tsconfig.json': TSCONFIG,

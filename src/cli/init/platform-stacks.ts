@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deploy } from './deploy-workflow.js';
 import { ownPackage } from './packages.js';
-import { kmsPlugin, type ProdParts } from './prod-stack.js';
+import type { ProdParts } from './prod-stack.js';
 
 /** A production stack, and what its project needs in addition. */
 export interface Production {
@@ -70,8 +70,8 @@ function cloud({ title, factory, region, account: [account, comment], network, p
   operators: [OURS.operators],
   // Networks from which clients reach the load balancer.
   clients: [OURS.operators],
-}),
-${kmsPlugin(plugin, 'v0.1.0')}`,
+}),`,
+      kmsPlugin: { name: plugin, version: 'v0.1.0' },
       nodes: 5,
     },
     todo: FILL_IN,

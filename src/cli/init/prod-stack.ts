@@ -1,4 +1,4 @@
-import { DEFAULT_RETENTION } from '../../schema/index.js';
+import { DEFAULT_RETENTION, type EngineRelease } from '../../schema/index.js';
 
 /** Directory of the share holders' public keys, relative to the project. */
 export const HOLDERS = 'stacks/holders';
@@ -15,10 +15,12 @@ export interface ProdParts {
   readonly blanks?: Readonly<Record<string, string>>;
   /** Class and statements of the backend, and whether Quorate exports the class. @default a state file in the environment's directory */
   readonly backend?: readonly [name: string, statements: string, isOurs?: boolean];
-  /** That of an existing cluster. @default OpenBao, in the version for new stacks */
+  /** That of an existing cluster. @default the release for new stacks */
   readonly engine?: string | undefined;
   /** Properties of the cluster: its platform, and whatever depends on that. */
   readonly properties: string;
+  /** OpenBao's plugin for the cloud's key service. @default the platform has none */
+  readonly kmsPlugin?: { readonly name: string; readonly version: string };
   /** Whether the nodes unseal each other. @default false: the platform has a key service */
   readonly peerSeal?: boolean;
   /** What follows the schedule of snapshots. @default a comment that points to the manual */
@@ -54,25 +56,29 @@ const PEER_SEAL = `// Nodes unseal each other. After all were off at once, run \
 seal: Seal.peers(),
 `;
 
-/** The property `image` of a cluster that a cloud's key service unseals. */
-export const kmsPlugin = (name: string, version: string) =>
-  `// With this plugin OpenBao reaches the cloud's key service, which unseals the nodes. Its versions are listed at
+/** The property `image` of a cluster that a cloud's key service unseals. Vault needs no plugin for that. */
+function imageOf(release: EngineRelease, { kmsPlugin }: ProdParts): string {
+  if (!kmsPlugin) return '';
+  if (release.name === 'vault') return 'image: { debian: 13 },\n';
+  return `// With this plugin OpenBao reaches the cloud's key service, which unseals the nodes. Its versions are listed at
 // https://github.com/openbao/openbao-plugins/releases
-image: { debian: 13, plugins: [{ name: '${name}', version: '${version}' }] },`;
+image: { debian: 13, plugins: [{ name: '${kmsPlugin.name}', version: '${kmsPlugin.version}' }] },
+`;
+}
 
-/**
- * Text of `stacks/prod.ts`.
- *
- * @param version of OpenBao
- */
-export function prodStack(version: string, parts: ProdParts): string {
+export function engineSource({ name, version }: EngineRelease): string {
+  return `Engine.${name}('${version}')`;
+}
+
+/** Text of `stacks/prod.ts`. */
+export function prodStack(release: EngineRelease, parts: ProdParts): string {
   const { summary, imports, constants, blanks, peerSeal } = parts;
   const [backend, statements, isOurs = false] = parts.backend ?? LOCAL_BACKEND;
   const { hourly, daily, weekly } = DEFAULT_RETENTION;
   const cluster = `// To upgrade, run \`npx quorate upgrade prod\` and deploy.
-engine: ${parts.engine ?? `Engine.openbao('${version}')`},
+engine: ${parts.engine ?? engineSource(release)},
 ${parts.properties}
-nodes: ${parts.nodes},
+${imageOf(release, parts)}nodes: ${parts.nodes},
 ${peerSeal ? PEER_SEAL : ''}// Each holder gets one key share; \`threshold\` of them generate a root token or open a backup.
 custody: Custody.pgp({ recipients: holders, threshold: ${parts.threshold ?? 'Math.floor(holders.length / 2) + 1'} }),
 ${parts.copies === undefined ? NO_COPIES : ''}snapshots: Snapshots.every('1h').keep({ hourly: ${hourly}, daily: ${daily}, weekly: ${weekly} })${parts.copies ?? ''},

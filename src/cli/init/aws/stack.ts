@@ -1,6 +1,6 @@
 // The production stack on AWS as source text: a whole new one, or the lines that an existing one is missing.
 import { partitionOf } from '../../../schema/index.js';
-import { indented, kmsPlugin, type ProdParts } from '../prod-stack.js';
+import { indented, type ProdParts } from '../prod-stack.js';
 import { propertiesOf, Source, sourceOf } from '../source.js';
 
 /** The options of `Platform.aws` that finish the set-up. */
@@ -72,8 +72,8 @@ new AwsState(this, { account: ${named.text}, region: ${second.text} });`,
     ],
     properties: `platform: Platform.aws({
 ${indented(options, 2)}
-}),
-${kmsPlugin('awskms', 'v0.1.1')}`,
+}),`,
+    kmsPlugin: { name: 'awskms', version: 'v0.1.1' },
     copies: '',
     nodes,
   };

@@ -137,6 +137,17 @@ describe('a new stack', () => {
     expect(stderr).toContain('add a git remote');
   });
 
+  test('with --engine vault has no plugin for KMS, and an existing one refuses the option', async () => {
+    const { init, attempt, stack, synthesized } = await workstation();
+    await init(...FLAGS, '--engine', 'vault');
+    expect(stack()).not.toContain('plugins');
+    expect((await synthesized()).resource.quorate_cluster.cluster).toMatchObject({
+      engine: { name: 'vault' },
+      seal: { type: 'awskms' },
+    });
+    expect((await attempt('--engine', 'openbao')).stderr).toMatch(/^QRT-SET-UP: --engine is only for a new cluster/);
+  });
+
   test('uses the OIDC provider that the account has already', async () => {
     const { init, stack, addRemote } = await workstation();
     await addRemote();
@@ -189,6 +200,7 @@ describe('a new stack', () => {
       ['backups [none]', 'other'],
       ['problems (not shown)', ''],
       ['monitor (not shown)', URL],
+      ['[openbao]', ''],
       ['[Y/n]', ''],
     ]);
     expect(code, shown).toBe(0);

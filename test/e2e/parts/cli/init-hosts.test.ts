@@ -86,12 +86,14 @@ describe.runIf(HAS_SSHD && process.getuid?.() === 0)('init --hosts', () => {
       ['host) [none]', ''],
       ['BUCKET) [none]', 's3://acme'],
       ['BUCKET) [none]', ''],
+      ['[openbao]', 'consul'],
+      ['[openbao]', 'Vault'],
       ['[Y/n]', ''],
     ]);
     expect(code, shown).toBe(0);
     expect(shown).toMatch(/holds no PGP key.*which is in use.*Without --ops.*bucket is invalid.*Without --backup/s);
     expect(holders().map(({ name }) => name)).toEqual(['alice', 'bob', 'carol']);
-    expect(stack()).toContain('threshold: 3 }');
+    expect(stack()).toMatch(/engine: Engine\.vault\(.*threshold: 3 }/s);
     expect(stack()).not.toMatch(/^ *(user|port|names):/m);
     expect(existsSync(path.join(home, '.config'))).toBe(false);
   });
@@ -111,6 +113,7 @@ describe.runIf(HAS_SSHD && process.getuid?.() === 0)('init --hosts', () => {
       ['problems (not shown)', url],
       ['monitor (not shown)', ''],
       ['[y/N]', 'y'],
+      ['[openbao]', ''],
       ['[Y/n]', ''],
     ] as const;
     const { code, shown } = await converse(dialogue, '--holders ~/alice');
@@ -130,6 +133,7 @@ describe.runIf(HAS_SSHD && process.getuid?.() === 0)('init --hosts', () => {
       ['[only me]', ''],
       ['host) [none]', ''],
       ['BUCKET) [none]', ''],
+      ['[openbao]', ''],
       ['[Y/n]', 'n'],
     ]);
     expect([code, readdirSync(project), readdirSync(home)]).toEqual([1, [], ['.ssh']]);

@@ -24,7 +24,7 @@ const VALUES: Record<string, Record<string, string>> = {
 async function initialized(...args: string[]) {
   const project = await linkedProject();
   const { dir } = project;
-  if (args.length === 0) writeFileSync(path.join(dir, 'package.json'), '{}');
+  if (!args.includes('--platform')) writeFileSync(path.join(dir, 'package.json'), '{}');
   const called = await call(initCommand, dir, ['--yes', '--no-install', ...args]);
   expect(called.exitCode, called.stderr).toBe(0);
   /** Fills in the blanks, adds the holders, and returns the names of the stacks. */
@@ -51,6 +51,12 @@ test('a project without a platform has a stack for AWS, which needs only the acc
     'prod',
     'prod-config',
   ]);
+});
+
+test('with --engine vault, the lab and the stack for AWS synthesize', async () => {
+  const { read, complete } = await initialized('--engine', 'vault');
+  for (const name of ['lab', 'prod']) expect(read(`stacks/${name}.ts`)).toMatch(/^ +engine: Engine\.vault\(/m);
+  expect(await complete({ account: '123456789012', alerts: 'ops@example.com' })).toContain('lab');
 });
 
 test.each(Object.entries(VALUES))(

@@ -26,7 +26,7 @@ function server(entry: string, own: string, more: Partial<Server> = {}): Server 
 
 /** The stack without comments, in one line. */
 async function codeOf(...servers: Server[]): Promise<string> {
-  const text = prodStack('2.7.2', await hostsStack(servers, async (name) => DNS[name]));
+  const text = prodStack({ name: 'openbao', version: '2.7.2' }, await hostsStack(servers, async (name) => DNS[name]));
   return text.replace(/\/\/ .*/g, '').replace(/\s+/g, ' ');
 }
 

@@ -4,7 +4,10 @@ import { prodStack } from '../../../../../src/cli/init/prod-stack.js';
 
 const account = '123456789012';
 const stackIn = (region: string, second: string) =>
-  prodStack('2.7.2', awsParts({ region, account, service: {}, backup: { region: second } }));
+  prodStack(
+    { name: 'openbao', version: '2.7.2' },
+    awsParts({ region, account, service: {}, backup: { region: second } }),
+  );
 
 test("a stack has a blank only in a partition without Debian's AMIs", () => {
   expect(stackIn('eu-west-1', 'eu-central-1')).not.toContain('FILL-IN');
