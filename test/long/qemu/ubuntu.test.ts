@@ -62,7 +62,7 @@ describe.runIf(HAS_RIG && HAS_QEMU)('Ubuntu 24.04 with its own kernel and AppArm
         await shell.run(`write ${name}`, `cat > /opt/probe/${name}`, Readable.from([Buffer.from(text)]));
     });
     const probe = 'env PATH=/usr/sbin:/usr/bin /opt/probe/node /opt/probe/probe.mjs';
-    expect(await run(`runuser -u admin -- ${probe}`)).toMatch(/^QRT-FENCE AppArmor denies user namespaces/);
+    expect(await run(`runuser -u admin -- ${probe}`)).toMatch(/^QRT-FENCE .* AppArmor denies user namespaces/);
     expect(await run(probe)).toBe('possible');
   });
 
