@@ -73,6 +73,8 @@ function kindOf(before: Release, after: Release, first: MembershipMoment | undef
   if (before.version !== null && before.version !== after.version) return 'upgrade';
   const gone = leaving(before, after);
   const coming = leaving(after, before);
+  // No cluster has an even number of nodes, unless an interrupted repair has already removed the lost one.
+  if (gone.length === 0 && coming.length === 1) return 'repair';
   if (gone.length === 0 || coming.length === 0) return 'scale';
   const live = new Set(first?.nodes.filter((node) => node.live).map(({ id }) => id));
   return first !== undefined && gone.every((id) => !live.has(id)) ? 'repair' : 'rollout';
