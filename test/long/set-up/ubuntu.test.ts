@@ -23,7 +23,9 @@ test.runIf(HAS_RIG)(
     expect(webhook.posts).toMatchObject([{ event: 'test' }]);
     expect(await team.run(backup, `find ${COPIES} -type f`)).toContain('.snap');
     expect(await team.run(operations, `runuser -u ${SERVICE} -- unshare --user true 2>&1; true`)).toContain('denied');
-    const trials = await team.onAll("journalctl --quiet --unit 'quorate-*-trial.service' | grep -c Started; true");
+    const trials = await team.onAll(
+      "journalctl --quiet --unit 'quorate-*-trial.service' 2>/dev/null | grep -c Started; true",
+    );
     expect(trials.toSorted()).toEqual(['0', '0', '1']);
   },
 );
