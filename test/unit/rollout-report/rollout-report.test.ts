@@ -34,6 +34,11 @@ describe('the summary', () => {
     ).toBe('repaired vault 1.21.1: 1 machine replaced, lowest tolerance 0 for 10.00 s');
   });
 
+  test('of a repair whose lost node has already left is not that of a scaling', () => {
+    const before = { ...RENEWED, nodes: RENEWED.nodes.slice(1) };
+    expect(line({ before, after: RENEWED, canary: null, membership: [] })).toMatch(/^repaired vault 1\.21\.1/);
+  });
+
   test('of a scaling says from how many nodes to how many', () => {
     const after = { ...RENEWED, nodes: [...RENEWED.nodes, 'd-1', 'e-1'] };
     expect(line({ before: RENEWED, after, canary: null, membership: [] })).toBe(
