@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { mapLimited } from '../lib/index.js';
 import { onCode } from '../schema/index.js';
 import { type EnvironmentStore, encodeJson, readDocument } from './environment-store.js';
 import { type JournalEntry, journalEntry, listOperations, readEntries } from './journal.js';
@@ -40,10 +41,7 @@ export async function readHistory(
     (keys) => async () => (await readEntries(store, keys)).map(({ entry }) => entry),
   );
   const reads = [...kept, ...present.toReversed()].slice(-last);
-  const operations: (readonly JournalEntry[])[] = [];
-  for (let next = 0; next < reads.length; next += AT_ONCE) {
-    operations.push(...(await Promise.all(reads.slice(next, next + AT_ONCE).map((read) => read()))));
-  }
+  const operations = await mapLimited(reads, (read) => read(), AT_ONCE);
   return byToken(operations.filter((entries) => entries.length > 0));
 }
 

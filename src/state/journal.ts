@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { Serializer } from '../lib/index.js';
+import { groupBy, Serializer } from '../lib/index.js';
 import { type AnyStep, describeStep, stepRecord, visible } from '../schema/index.js';
 import { who } from './actor.js';
 import { type EnvironmentStore, encodeJson, readDocument, StoreConflict } from './environment-store.js';
@@ -82,8 +82,7 @@ export async function readEntries(store: EnvironmentStore, keys: readonly string
 /** Keys of all entries by operation: the newest operation first, and in each the oldest entry first. */
 export async function listOperations(store: EnvironmentStore): Promise<string[][]> {
   const keys = await store.list(JOURNAL);
-  const dirs = [...new Set(keys.map((key) => key.slice(0, key.lastIndexOf('/') + 1)))];
-  return dirs.toReversed().map((dir) => keys.filter((key) => key.startsWith(dir)));
+  return [...groupBy(keys, (key) => [key.slice(0, key.lastIndexOf('/'))]).values()].reverse();
 }
 
 /** Entries of the newest operation; empty when there was none. */
