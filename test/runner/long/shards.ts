@@ -13,6 +13,8 @@ const ALTERNATES: readonly Entry[] = [
   ['long/crashes/lost-reply', 'openbao', 'peers'],
   ['long/crashes/smoke', 'openbao', 'peers'],
   ['long/large/upgrade', 'openbao', 'peers'],
+  // The upgrade of Vault needs a trial in the sandbox, which a Mac does not have.
+  ['long/mac/upgrade', 'openbao'],
   ['long/peer-seal/peer-seal', 'nspawn'],
   ['long/power/power', 'openbao', 'peers', 'nspawn'],
   ['long/random-troubles/troubles', 'openbao'],
