@@ -43,7 +43,7 @@ jobs:
       - run: npm run build
       - run: node bin/quorate.mjs engine fetch openbao@2.6.2 openbao@2.7.2
       # On macOS these tests use the host itself instead of the simulated Mac.
-      - run: QUORATE_TEST_ALL=1 npx vitest run test/long/mac/upgrade.test.ts test/e2e/parts/os.test.ts
+      - run: QUORATE_TEST_ALL=1 QUORATE_TEST_ENGINE=openbao npx vitest run test/long/mac/upgrade.test.ts test/e2e/parts/os.test.ts
 
   audit:
     runs-on: ubuntu-24.04
