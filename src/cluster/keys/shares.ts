@@ -81,7 +81,7 @@ export function describeHolders({ recipients, threshold }: ClusterSpec['custody'
   const names = recipients
     .map(nameOfKey)
     .map((one, index) => (one ? `${one.name} (${one.fingerprint})` : `recipient ${index + 1}`));
-  return `${names.join(', ')}, of whom ${threshold} are needed`;
+  return `${names.join(', ')}, of whom ${threshold} ${threshold === 1 ? 'is' : 'are'} needed`;
 }
 
 /** One recipient per share: the {@link namedRecipients} or, in a lab, its own key for every share. */
