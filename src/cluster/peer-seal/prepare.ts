@@ -121,7 +121,8 @@ export async function keepWithHolders({ access, spec, progress }: Context, maste
   await keepMasterShares(store, master, holders, threshold, isNew || kept ? earlier : undefined);
   // The key is about to be replaced. The new holders need it only for older snapshots.
   if (excludesAny(spec.custody, earlier)) return;
-  const parts = shares === 1 ? 'has a single share' : `is split into ${shares} shares, with a threshold of ${threshold}`;
+  const parts =
+    shares === 1 ? 'has a single share' : `is split into ${shares} shares, with a threshold of ${threshold}`;
   progress(
     `the key of the seal ${parts}. \`quorate keys export ${spec.environment}\` hands out the shares. If the store is lost, no snapshot can be restored without them`,
   );

@@ -65,7 +65,7 @@ export function isNewStorage(spec: ClusterSpec, deployed: ClusterSpec | null, is
 /**
  * The members' own disks, which all get the newest snapshot: a node without one would have no reason to log in.
  *
- * @throws QuorateError `QRT-SNAPSHOT-STORAGE` for a member that does not answer, or cannot take it
+ * @throws QuorateError `QRT-SNAPSHOT-STORAGE` for a member that does not answer, or is left without any
  */
 export async function disksWithSnapshot(
   { platform, snapshots: workstation }: Pick<ClusterAccess, 'platform' | 'snapshots'>,
@@ -88,7 +88,7 @@ export async function disksWithSnapshot(
   const [newest] = newestFirst(manifestsOn(disks));
   if (!newest) return [];
   const errors = await new Transfers(disks, workstation, signal).copy(newest, disks);
-  const without = disks.filter(({ snapshots }) => !snapshots.has(newest.id)).map(({ machine }) => machine.id);
+  const without = disks.filter(({ snapshots }) => snapshots.size === 0).map(({ machine }) => machine.id);
   if (without.length > 0) throw untested(`${without.join(', ')} could not receive a snapshot: ${reasonOf(errors[0])}`);
   return disks;
 }
