@@ -3,6 +3,7 @@ import { benchBalancer } from './balancer.js';
 import { benchCommand } from './command.js';
 import { benchFailedRequests } from './failed-requests.js';
 import { benchGigabyte } from './gigabyte.js';
+import { benchGrowth } from './growth.js';
 import { benchHundredMegabytes } from './hundred-megabytes.js';
 import { benchImages, benchMachines } from './machines.js';
 import { benchMainJob, type MainJobFigure } from './main-job.js';
@@ -46,6 +47,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
     return [];
   },
   aws: benchAws,
+  growth: benchGrowth,
   review: benchReview,
   'offline-review': benchOfflineReview,
 };
