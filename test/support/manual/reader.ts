@@ -75,10 +75,11 @@ export class Reader {
       const text = stripVTControlCharacters(chunk).replaceAll('\r', '');
       shown += text;
       unanswered = (unanswered + text).slice(-2_000);
-      const [question, yes, name] =
-        /(?:("yes" is accepted:|\[Y\/n\])|Type (\S+) to continue:|not shown\):) $/.exec(unanswered) ?? [];
+      const [question, yes, name, engine] =
+        /(?:("yes" is accepted:|\[Y\/n\])|Type (\S+) to continue:|\[(openbao)\]:|not shown\):) $/.exec(unanswered) ??
+        [];
       const answer = question
-        ? `${yes ? 'yes' : (name ?? secrets.shift())}\n`
+        ? `${yes ? 'yes' : (name ?? engine ?? secrets.shift())}\n`
         : interrupt && says.test(unanswered) && '\x03';
       if (!answer) return;
       unanswered = '';
