@@ -97,15 +97,17 @@ export async function tryPlanningAccess(environment: Environment, observation: O
   await logins.close();
 }
 
-/** The observer's logins. Close them after use. */
+/** The observer's logins. Close them after use. @param slowness see {@link Logins} */
 export function observerLogins(
   environment: Environment,
   { observer: { certificate, key }, authorities }: Pick<PlanningAccess, 'observer' | 'authorities'>,
+  slowness?: number,
 ): Logins {
   const identity = { certificate, key, serverCa: bundle(authorities.server) };
   return new Logins(
     async () => identity,
     (address) => dialOf(environment, address),
+    slowness,
   );
 }
 

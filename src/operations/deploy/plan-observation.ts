@@ -34,7 +34,7 @@ import {
   withCluster,
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
-import { hasPeerSeal } from '../../schema/index.js';
+import { hasPeerSeal, slownessOf } from '../../schema/index.js';
 import { isDenied } from '../../state/index.js';
 import { statusFromOutside } from './status-without-agent.js';
 
@@ -165,7 +165,7 @@ export async function viewToPlan(
   access: PlanningAccess,
   client: { readonly elsewhere: boolean },
 ): Promise<ClusterView> {
-  const logins = observerLogins(environment, access);
+  const logins = observerLogins(environment, access, slownessOf(spec.settings));
   const platform = client.elsewhere
     ? await platformFromOutside(environment, spec, logins)
     : // Agents on this host can be asked directly.
@@ -211,7 +211,8 @@ async function platformFromOutside(
     if (!machine) throw new Error(`there is no machine ${id}`);
     const engine = await logins.connect('observer', machine.address);
     return {
-      status: () => statusFromOutside(machine, spec, engine, targets?.get(id), opState),
+      status: ({ timeoutMs }: { readonly timeoutMs?: number } = {}) =>
+        statusFromOutside(machine, spec, engine, targets?.get(id), opState, timeoutMs),
       initialization: async () => ({ state: 'none' }) as const,
     };
   };

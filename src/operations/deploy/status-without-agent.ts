@@ -10,12 +10,11 @@ import {
 import { type EngineClient, engineState } from '../../engine/index.js';
 import { type AgentStatus, asPeerSeal, digestOf, hasPeerSeal, PROTOCOL_VERSION } from '../../schema/index.js';
 
-const WITHIN = { deadlineMs: 2_000 };
-
 /**
  * A node's status as far as its engine reports it without a login, in the format of its agent. The agent itself only
  * answers to the operator's key. What only the agent knows is assumed to be as declared; a deploy asks the agent.
  *
+ * @param deadlineMs for each request. It includes opening a tunnel, such as that of Instance Connect
  * @throws EngineUnreachable while the engine does not answer, or only answers to its agent
  */
 export async function statusFromOutside(
@@ -24,11 +23,13 @@ export async function statusFromOutside(
   engine: EngineClient,
   target: TargetState | undefined,
   opState: Pick<OperationState, 'secondLeads'> = NO_OP_STATE,
+  deadlineMs?: number,
 ): Promise<AgentStatus> {
+  const within = deadlineMs === undefined ? {} : { deadlineMs };
   const [health, seal, leader] = await Promise.all([
-    engine.health(WITHIN),
-    engine.sealStatus(WITHIN),
-    engine.leader(WITHIN).catch(() => undefined),
+    engine.health(within),
+    engine.sealStatus(within),
+    engine.leader(within).catch(() => undefined),
   ]);
   const { id, slot, zone, address, image } = machine;
   return {
