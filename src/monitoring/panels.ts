@@ -39,7 +39,7 @@ const SERVING = {
 };
 const APPLIED = `(quorate_raft_applied_index${E} > 0)`;
 const CERTIFICATE_LEFT = `(quorate_certificate_not_after_seconds${E} > 0) - time()`;
-const REQUEST_RATE = `sum(rate(quorate_requests${E}[5m]))`;
+const REQUEST_RATE = `sum(rate(quorate_requests_total${E}[5m]))`;
 const SNAPSHOT_AGE = `environment:quorate_snapshot_age_seconds:min${E}`;
 
 /** The current state, in a row of small panels. */
@@ -102,13 +102,13 @@ export const HISTORY: readonly Panel[] = [
   {
     title: 'Request latency',
     description: 'Mean time that the leader takes for one',
-    series: { mean: `sum(rate(quorate_request_seconds${E}[5m])) / ${REQUEST_RATE}` },
+    series: { mean: `sum(rate(quorate_request_seconds_total${E}[5m])) / ${REQUEST_RATE}` },
     unit: 's',
   },
   {
     title: 'Logins',
     description: 'Accepted and refused logins a minute, by the type of their auth method',
-    series: { '{{type}} {{result}}': `60 * sum by (type, result) (rate(quorate_logins${E}[5m]))` },
+    series: { '{{type}} {{result}}': `60 * sum by (type, result) (rate(quorate_logins_total${E}[5m]))` },
   },
   {
     title: 'Failed requests',

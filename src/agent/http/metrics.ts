@@ -1,4 +1,4 @@
-import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import {
   agentCheck,
   backgroundKind,
@@ -19,6 +19,8 @@ const registry = new Registry();
 collectDefaultMetrics({ register: registry });
 const gauge = (name: string, help: string, ...labelNames: string[]): Gauge =>
   new Gauge({ name, help, labelNames, registers: [registry] });
+const counter = (name: string, help: string, ...labelNames: string[]): Counter =>
+  new Counter({ name, help, labelNames, registers: [registry] });
 
 const up = gauge('quorate_engine_up', '1 while the engine answers');
 const sealed = gauge('quorate_engine_sealed', '1 while the engine is sealed');
@@ -36,15 +38,18 @@ const fault = gauge(
 );
 const wanted = gauge('quorate_nodes_wanted', 'Nodes that the stack has');
 const leases = gauge('quorate_leases', 'Leases of the cluster; only the leader knows them');
-const failures = gauge(
+const failures = counter(
   'quorate_requests_failed',
   'Requests that the engine failed to answer since it started, counted on the leader; on OpenBao those that it could not audit',
 );
-const requests = gauge('quorate_requests', 'Requests that the engine has handled since it started; only on the leader');
-const requestSeconds = gauge('quorate_request_seconds', 'The time that those requests took together');
+const requests = counter(
+  'quorate_requests_total',
+  'Requests that the engine has handled since it started; only on the leader',
+);
+const requestSeconds = counter('quorate_request_seconds_total', 'The time that those requests took together');
 // Metrics need no token, so they do not name the mount.
-const logins = gauge(
-  'quorate_logins',
+const logins = counter(
+  'quorate_logins_total',
   'Logins since this node became the leader, by the type of their auth method',
   'type',
   'result',
@@ -208,7 +213,7 @@ function setObserved(observed: Observations, own: string): void {
   auditDevice.set(Number(observed.audit_device_failure !== undefined));
 }
 
-function setKnown(metric: Gauge, value: number | null | undefined): void {
-  if (value == null) metric.remove();
-  else metric.set(value);
+function setKnown(metric: Gauge | Counter, value: number | null | undefined): void {
+  metric.remove();
+  if (value != null) metric.inc(value);
 }

@@ -71,7 +71,9 @@ describe.runIf(PROMETHEUS !== undefined)('a Prometheus with what `quorate monito
     expect((await lab.status()).problems).toMatchObject([
       { code: 'QRT-LOGINS-REFUSED', message: expect.stringMatching(/^auth\/pods\/ has refused all 5 logins/) },
     ]);
-    expect(await watched.prometheus.query('quorate_logins{type="kubernetes",result="refused"} == 5')).toHaveLength(1);
+    expect(
+      await watched.prometheus.query('quorate_logins_total{type="kubernetes",result="refused"} == 5'),
+    ).toHaveLength(1);
     // The next leader begins its own count.
     expect((await lab.quorate(['node', 'step-down', lab.environment])).exitCode).toBe(0);
     await watched.quiet();

@@ -61,7 +61,7 @@ test.each([
   ['OpenBao', '_audit_log_request_failure 3\nvault_audit_log_response_failure 1', 4],
 ])('have the number of requests that failed on the leader, as %s counts them', async (_, counts, failed) => {
   const text = await metrics(await nodeThat(true, allows(`vault_core_unsealed 1\nvault${counts}\n`)));
-  expect(text).toContain(`\nquorate_requests_failed ${failed}\n`);
+  expect(text).toContain(`\n# TYPE quorate_requests_failed counter\nquorate_requests_failed ${failed}\n`);
 });
 
 test('leave the leases out when the engine does not tell them, and have everything else', async () => {
