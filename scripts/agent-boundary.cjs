@@ -14,7 +14,7 @@ const AGENT_SOURCES = {
   utilities: [
     'lib/(atomic-file|checksum|git-ignore|json|log-file|map-limited|read-at-most|runtime-directory).ts',
     'lib/(file-lock|isolated-runner|pid-file|process-identity|program-output|spawn-detached|terminate).ts',
-    'lib/(bindable|cached-token|http|proxy-agent|serialize|trusted-cas|wait-until|web-request).ts',
+    'lib/(batched-stream|bindable|cached-token|http|proxy-agent|serialize|trusted-cas|wait-until|web-request).ts',
     'lib/os/',
   ],
   storage: [

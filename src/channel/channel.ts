@@ -36,7 +36,9 @@ export class AgentUnreachable extends Error {
 export const DEFAULT_TIMEOUT_MS = 5_000;
 
 /** What a request is sent over: a unix socket of this host, or a stream to a socket of another host. */
-type Way = { readonly socketPath: string } | { readonly createConnection: () => Duplex };
+type Way =
+  | { readonly socketPath: string }
+  | { readonly createConnection: () => Duplex; readonly headers?: Readonly<Record<string, string>> };
 
 /** Fires when the caller gives up or the request's time is over. */
 export function deadlineOf({ timeoutMs, signal }: AgentRequest): AbortSignal {
@@ -62,6 +64,11 @@ async function exchange(way: Way, { method, path, body }: AgentRequest, signal: 
 /** Sends one request over this stream, and destroys it afterwards. */
 export function exchangeOver(stream: Duplex, request: AgentRequest, signal: AbortSignal): Promise<AgentReply> {
   return exchange({ createConnection: () => stream }, request, signal).finally(() => stream.destroy());
+}
+
+/** Sends one request without a body over this stream, which stays open for the next. */
+export function exchangeKeeping(stream: Duplex, request: AgentRequest, signal: AbortSignal): Promise<AgentReply> {
+  return exchange({ createConnection: () => stream, headers: { connection: 'keep-alive' } }, request, signal);
 }
 
 /** The agent's unix socket on this host. */

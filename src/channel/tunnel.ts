@@ -3,14 +3,12 @@ import { once, setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { Client } from 'ssh2';
-import { endOfOutput, promptly } from '../lib/index.js';
-import { reasonOf, TUNNEL_GREETING } from '../schema/index.js';
-import { type AgentChannel, AgentUnreachable, deadlineOf, exchangeOver } from './channel.js';
-import { throughAgent } from './relay.js';
+import { batchedStream, endOfOutput, promptly } from '../lib/index.js';
+import { TUNNEL_GREETING } from '../schema/index.js';
 import { releasing } from './ssh/forwarded.js';
 
 /** sudo and Node.js start in a moment, and in many seconds on an emulated processor. */
-const START_MS = 60_000;
+export const START_MS = 60_000;
 /** A login's startup files may print before the tunnel does. */
 const MOST_NOISE = 1 << 20;
 
@@ -41,7 +39,7 @@ export class Tunnel {
     child.stdin.on('error', () => undefined);
     try {
       await greeted;
-      const sock = Duplex.from({ readable: child.stdout, writable: child.stdin }).on('error', () => undefined);
+      const sock = batchedStream(child.stdout, child.stdin).on('error', () => undefined);
       tunnel.#line = sock;
       const ready = once(client.connect({ sock, username: 'root', readyTimeout: START_MS }), 'ready');
       await promptly(tunnel.#ended.signal, () => ready);
@@ -60,16 +58,21 @@ export class Tunnel {
   /**
    * Connects to a port, or to the socket with this path.
    *
+   * @param options `holdsProcess`: whether the connection keeps the process alive. @default it does
    * @throws Error when nothing accepts the connection there, or the tunnel has ended
    */
-  async connect(to: string | { readonly host: string; readonly port: number }, signal: AbortSignal): Promise<Duplex> {
+  async connect(
+    to: string | { readonly host: string; readonly port: number },
+    signal: AbortSignal,
+    { holdsProcess = true } = {},
+  ): Promise<Duplex> {
     const opening = new Promise<Duplex>((resolve, reject) => {
       const opened = (error: Error | undefined, stream: Duplex) =>
         error ? reject(notAccepted(typeof to === 'string' ? to : `${to.host}:${to.port}`, error)) : resolve(stream);
       if (typeof to === 'string') this.client.openssh_forwardOutStreamLocal(to, opened);
       else this.client.forwardOut('127.0.0.1', 0, to.host, to.port, opened);
     });
-    const release = this.#use();
+    const release = holdsProcess ? this.#use() : () => undefined;
     try {
       return releasing(await promptly(signal, () => promptly(this.#ended.signal, () => opening)), release);
     } catch (error) {
@@ -77,6 +80,12 @@ export class Tunnel {
       opening.then((late) => late.resume().destroy()).catch(() => undefined);
       throw error;
     }
+  }
+
+  /** Keeps the process alive during the work. */
+  async holding<T>(work: () => Promise<T>): Promise<T> {
+    const release = this.#use();
+    return await work().finally(release);
   }
 
   close(): void {
@@ -149,27 +158,6 @@ function greetingOf(child: ChildProcessWithoutNullStreams): Promise<void> {
     child.once('error', reject);
     child.once('close', (code) => reject(new Error(endOfOutput(errors) || `the tunnel exited with ${code}`)));
   });
-}
-
-/** The agent behind a socket of a server. @param tunnel asked for every request */
-export function tunnelChannel(tunnel: () => Promise<Tunnel>, socketPath: string): AgentChannel {
-  return {
-    relay: async (target) => {
-      const stream = await (await tunnel()).connect(socketPath, AbortSignal.timeout(START_MS));
-      return await throughAgent(stream, socketPath, target);
-    },
-    request: async (request) => {
-      const signal = deadlineOf(request);
-      try {
-        const stream = await (await promptly(signal, tunnel)).connect(socketPath, signal);
-        return await exchangeOver(stream, request, signal);
-      } catch (error) {
-        request.signal?.throwIfAborted();
-        const message = `the agent behind ${socketPath} did not answer over SSH: ${reasonOf(error)}`;
-        throw new AgentUnreachable(message, { cause: error });
-      }
-    },
-  };
 }
 
 /** Only the server's own rejection has a numeric reason. Without one, the tunnel failed and nothing is known. */

@@ -45,7 +45,7 @@ export { readPublishedUrls } from './node-urls/check.js';
 export { destroyedUrlProblems, endpointUrl, nodeUrlProblems, unreadProblems } from './node-urls/findings.js';
 export type { PublishedUrls } from './node-urls/read.js';
 export { observeNodes } from './observe/nodes.js';
-export { leaderOf, type Observation, observe, observeWithRetry } from './observe/observe.js';
+export { leaderOf, type Observation, observe, observeToPlan, observeWithRetry } from './observe/observe.js';
 export {
   assertLed,
   assertOneVersion,

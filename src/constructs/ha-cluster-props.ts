@@ -156,7 +156,7 @@ export interface HaClusterProps {
   readonly allowUnknownVersionPair?: boolean;
   /**
    * Whether a deploy that changes members measures the write gap. The measurement logs in
-   * five times a second, twenty times while leadership moves, and uses none of your mounts.
+   * up to five times a second, twenty times while leadership moves, and uses none of your mounts.
    * @default true
    */
   readonly measure?: boolean;

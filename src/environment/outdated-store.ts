@@ -6,13 +6,14 @@ import {
   OpStateStore,
   readSpec,
 } from '../cluster/index.js';
-import { machineId, nodeAt } from '../schema/index.js';
+import type { CallOptions } from '../engine/index.js';
+import { machineId, nodeAt, slownessOf } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 import type { Environment } from './environment.js';
 import { observerLogins, readPlanningAccess } from './planning-access.js';
 
 /** A node that is down must not delay a recovery for longer. */
-const WITHIN = { deadlineMs: 1_500 };
+const ANSWER_MS = 1_500;
 
 /**
  * Checks that the store is not older than its cluster. A store from a backup lists machines that were replaced since,
@@ -73,17 +74,18 @@ interface Members {
  */
 async function askNodes(
   environment: Environment,
-  { balancer_address: endpoint, port }: ClusterSpec,
+  { balancer_address: endpoint, port, settings }: ClusterSpec,
   addresses: readonly string[],
   asked: ReadonlySet<string>,
 ): Promise<string | Members | null> {
   const access = await readPlanningAccess(environment.store).catch(() => undefined);
   if (!access) return null;
-  const logins = observerLogins(environment, access);
+  const logins = observerLogins(environment, { settings }, access);
+  const within = { deadlineMs: ANSWER_MS * slownessOf(settings) };
   const enough = new AbortController();
   const leaderAt = async (address: string, through = {}) => {
     const engine = await logins.connect('observer', address, through);
-    return nodeAt(new URL((await engine.leader({ ...WITHIN, signal: enough.signal })).leader_cluster_address).host);
+    return nodeAt(new URL((await engine.leader({ ...within, signal: enough.signal })).leader_cluster_address).host);
   };
   try {
     const reachesEndpoint = endpoint !== null && (await environment.platformClient()).dialEngine === null;
@@ -91,7 +93,7 @@ async function askNodes(
       ...[...asked].map((address) => leaderAt(address)),
       ...(reachesEndpoint ? [leaderAt(endpoint, { port: port ?? undefined })] : []),
     ]);
-    return addresses.includes(leader) ? await membersAt(logins, leader) : leader;
+    return addresses.includes(leader) ? await membersAt(logins, leader, within) : leader;
   } catch {
     return null;
   } finally {
@@ -100,9 +102,9 @@ async function askNodes(
   }
 }
 
-async function membersAt(logins: Logins, leader: string): Promise<Members> {
+async function membersAt(logins: Logins, leader: string, within: CallOptions): Promise<Members> {
   // A standby still names a leader that hangs, and a login has no short deadline.
-  await (await logins.connect('observer', leader)).health(WITHIN);
-  const { servers } = await (await logins.as('observer', leader)).autopilot.state(WITHIN);
+  await (await logins.connect('observer', leader)).health(within);
+  const { servers } = await (await logins.as('observer', leader)).autopilot.state(within);
   return { servers: Object.entries(servers).map(([id, { healthy }]) => ({ id, healthy })) };
 }

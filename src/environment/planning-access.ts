@@ -1,8 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { type KeysState, keysState, Logins, leaderOf, type Observation, readSpec } from '../cluster/index.js';
+import {
+  type ClusterSpec,
+  type KeysState,
+  keysState,
+  Logins,
+  leaderOf,
+  type Observation,
+  readSpec,
+} from '../cluster/index.js';
 import { bundle, type OperatorIdentity, operatorIdentity, reviewerIdentityFor, SealedStore } from '../custody/index.js';
-import { sealType } from '../schema/index.js';
+import { sealType, slownessOf } from '../schema/index.js';
 import { type EnvironmentStore, encodeJson, isDenied, readDocument } from '../state/index.js';
 import { dialOf } from './endpoint.js';
 import type { Environment } from './environment.js';
@@ -88,26 +96,30 @@ export async function leavePlanningAccess(environment: Environment): Promise<voi
  * Logs in once with the login that the last operation wrote for plans: the engine stores something at the first login
  * of an identity, and a plan must not change anything. Errors are ignored: a plan reports it when its login fails.
  */
-export async function tryPlanningAccess(environment: Environment, observation: Observation): Promise<void> {
+export async function tryPlanningAccess(
+  environment: Environment,
+  spec: ClusterSpec,
+  observation: Observation,
+): Promise<void> {
   const leader = leaderOf(observation);
   const access = await readPlanningAccess(environment.store).catch(() => undefined);
   if (!leader || !access) return;
-  const logins = observerLogins(environment, access);
+  const logins = observerLogins(environment, spec, access);
   await logins.as('observer', leader.machine.address).catch(() => undefined);
   await logins.close();
 }
 
-/** The observer's logins. Close them after use. @param slowness see {@link Logins} */
+/** The observer's logins. Close them after use. */
 export function observerLogins(
   environment: Environment,
+  { settings }: Pick<ClusterSpec, 'settings'>,
   { observer: { certificate, key }, authorities }: Pick<PlanningAccess, 'observer' | 'authorities'>,
-  slowness?: number,
 ): Logins {
   const identity = { certificate, key, serverCa: bundle(authorities.server) };
   return new Logins(
     async () => identity,
     (address) => dialOf(environment, address),
-    slowness,
+    slownessOf(settings),
   );
 }
 

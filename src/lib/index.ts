@@ -1,4 +1,5 @@
 export { createFileExclusively, syncDirectory, writeFileAtomically } from './atomic-file.js';
+export { batchedStream } from './batched-stream.js';
 export { isBindable } from './bindable.js';
 export { cacheDirectory, unusedEntries } from './cache-directory.js';
 export { type AccessToken, cachedToken } from './cached-token.js';
@@ -32,6 +33,7 @@ export {
 export { endOfOutput, howItFailed, maskSecrets } from './program-output.js';
 export { proxyAgent, proxyFor, throughProxy } from './proxy-agent.js';
 export { readAtMost } from './read-at-most.js';
+export { Recent } from './recent.js';
 export { runtimeDirectory, socketPath } from './runtime-directory.js';
 export { askPassword, hasTerminal, isSet, readHidden } from './secret-prompt.js';
 export { Serializer, serialized, shared } from './serialize.js';

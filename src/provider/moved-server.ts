@@ -1,7 +1,7 @@
 // A server that has another address in the stack, and still has its node.
 import { membersOf, readSpec } from '../cluster/index.js';
 import { type Environment, movedNode } from '../environment/index.js';
-import type { Hosting } from '../platforms/index.js';
+import type { Hosting, ServerFindings } from '../platforms/index.js';
 import { type Host, hasPortBlock, ipOf } from '../schema/index.js';
 import type { Deployment } from './deployment.js';
 
@@ -36,11 +36,11 @@ export async function refuseMovedQuorum(provider: Deployment, name: string, serv
 export async function retireMoved(
   environment: Environment,
   hosting: Hosting,
-  host: Host,
+  { host, moved }: ServerFindings,
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: (line: string) => void },
 ): Promise<void> {
   const client = await environment.platformClient();
-  for (const { id, address } of (await hosting.examine(host, { signal, patient: true })).moved) {
+  for (const { id, address } of moved) {
     const isElsewhere = (await client.machine(id))?.host !== host.address && (await client.state(id)) === 'running';
     if (isElsewhere && client.refusal?.(id) !== undefined) continue;
     await hosting.retire(id, host, signal);

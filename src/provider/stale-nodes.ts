@@ -2,8 +2,8 @@
 import { type ClusterSpec, type Observation, readSpec } from '../cluster/index.js';
 import { type Environment, examineServerOf, observeCluster, staleIn, staleNode } from '../environment/index.js';
 import { waitUntil } from '../lib/index.js';
-import type { Hosting, Stray } from '../platforms/index.js';
-import type { Host, QuorateError } from '../schema/index.js';
+import type { Hosting, ServerFindings, Stray } from '../platforms/index.js';
+import type { QuorateError } from '../schema/index.js';
 
 /** An election takes seconds. */
 const ELECTION = { deadlineMs: 20_000, intervalMs: 1_000 };
@@ -22,10 +22,9 @@ interface Way {
 export async function repairServer(
   environment: Environment,
   hosting: Hosting,
-  host: Host,
+  findings: ServerFindings,
   { signal, progress }: Way,
 ): Promise<readonly Stray[]> {
-  const findings = await hosting.examine(host, { signal, patient: true });
   const stale = staleIn(findings);
   const members = stale.some(({ hasData }) => hasData) ? await membersUnderLeader(environment, signal) : [];
   const isDispensable = ({ id, kind, hasData }: Stray) =>

@@ -5,11 +5,12 @@ import {
   noteObservation,
   type ObservedNode,
   OpStateStore,
-  observe,
+  observeToPlan,
   problemError,
   readSpec,
 } from '../cluster/index.js';
 import { type Environment, observeCluster, withCluster } from '../environment/index.js';
+import { shared } from '../lib/index.js';
 import { QuorateError } from '../schema/index.js';
 import { outdatedStore } from '../state/index.js';
 
@@ -30,20 +31,20 @@ export async function assertMayStop(environment: Environment, machineId: string)
   let opState = await new OpStateStore(environment.store).read();
   if (opState.dissolved) return;
   const until = Date.now() + PATIENCE_MS;
-  await withCluster(environment, spec, async (access) => {
-    for (;;) {
-      const { observed } = await observe(access, spec, opState);
-      opState = noteObservation(observed, Date.now());
-      const verdict = mayStop(machineId, { ...observed, opState }, 2 * AUTOPILOT_INTERVAL_MS);
-      if (verdict.may) return;
-      // The convergence has swept it, and kept no record of its removal.
-      const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
-      if (isUnconfirmed && (await (await environment.platformClient()).state(machineId)) === 'gone') return;
-      const isPassing = PASSING.includes(verdict.problem.code) && observed.nodes.some(mayRun);
-      if (!isPassing || Date.now() > until) throw problemError(verdict.problem);
-      await delay(INTERVAL_MS);
-    }
-  });
+  const look = () => withCluster(environment, spec, (access) => observeToPlan(access, spec, opState));
+  for (let isFirst = true; ; isFirst = false) {
+    // Terraform destroys the machines of all slots at once. A second reading has to begin after the first.
+    const { observed } = await (isFirst ? shared(`members of ${environment.store.location}`, look) : look());
+    opState = noteObservation(observed, Date.now());
+    const verdict = mayStop(machineId, { ...observed, opState }, 2 * AUTOPILOT_INTERVAL_MS);
+    if (verdict.may) return;
+    // The convergence has swept it, and kept no record of its removal.
+    const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
+    if (isUnconfirmed && (await (await environment.platformClient()).state(machineId)) === 'gone') return;
+    const isPassing = PASSING.includes(verdict.problem.code) && observed.nodes.some(mayRun);
+    if (!isPassing || Date.now() > until) throw problemError(verdict.problem);
+    await delay(INTERVAL_MS);
+  }
 }
 
 /** A store records its cluster before any node gets data. If a node has some, this store is older than that cluster. */

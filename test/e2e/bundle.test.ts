@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 15: 56c7ac78549a0e7bf4b42bfa83ae9f1b0e12aa01d952835e35805c7e6c6f2718"`,
+    `"revision 16: 26231b90a84ce133f387706b50604059ddcb1b422905beab4f514e5ca26ef74d"`,
   );
 });
 

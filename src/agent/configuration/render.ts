@@ -45,6 +45,9 @@ export interface EngineConfigurationInput {
   readonly leaderBypassesAgent?: boolean;
 }
 
+/** An agent has one template, and renders it several times while leadership moves. */
+let compiled: { readonly template: string; readonly render: Handlebars.TemplateDelegate } | undefined;
+
 /**
  * Renders the engine's HCL from its template. Strict: a name that the template uses and the input lacks is an error.
  *
@@ -52,9 +55,9 @@ export interface EngineConfigurationInput {
  *   the credentials that a key service's seal names.
  */
 export function renderEngineConfiguration(template: string, input: EngineConfigurationInput): string {
-  const renderer = Handlebars.create();
-  renderer.registerHelper('quote', quote);
-  return renderer.compile(template, { strict: true, noEscape: true })(context(input));
+  if (compiled?.template !== template)
+    compiled = { template, render: Handlebars.compile(template, { strict: true, noEscape: true }) };
+  return compiled.render(context(input), { helpers: { quote } });
 }
 
 function quote(value: unknown): string {

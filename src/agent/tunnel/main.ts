@@ -1,4 +1,4 @@
-import { Duplex } from 'node:stream';
+import { batchedStream } from '../../lib/batched-stream.js';
 import { TUNNEL_GREETING } from '../../protocol/index.js';
 import { serveTunnel } from './serve.js';
 
@@ -6,4 +6,4 @@ import { serveTunnel } from './serve.js';
 
 process.stdout.write(TUNNEL_GREETING);
 process.stdin.once('end', () => process.exit(0));
-serveTunnel(Duplex.from({ readable: process.stdin, writable: process.stdout }).once('close', () => process.exit(0)));
+serveTunnel(batchedStream(process.stdin, process.stdout).once('close', () => process.exit(0)));

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AgentUnreachable } from '../../channel/index.js';
 import { describeStep, QuorateError, reasonOf, type Step, slownessOf } from '../../schema/index.js';
 import { headOf, isMutating, type OperationState, type PlannedStep, problemError } from '../model/index.js';
-import { leaderOf, type Observation, observe } from '../observe/observe.js';
+import { leaderOf, type Observation, observeToPlan } from '../observe/observe.js';
 import { OpStateStore } from '../op-state-store.js';
 import {
   beginOperation,
@@ -181,13 +181,13 @@ async function observeAgain(
   { access, spec, hook, plugins, settings }: Running,
   opState: OperationState,
 ): Promise<Observation> {
-  // Without a load balancer no stage reads the targets, for which every node would be probed.
-  const platform = spec.balancer_address === null ? { ...access.platform, targets: async () => null } : access.platform;
-  const observation = await observe({ ...access, platform }, spec, opState, hook.state);
+  const observation = await observeToPlan(access, spec, opState, hook.state);
   assertMayAsk(observation);
   const wanted = membersOf(spec).map(({ machine_id }) => machine_id);
-  const missingPlugins = await plugins.missing(observation, wanted);
-  const differences = await settings.differences(observation);
+  const [missingPlugins, differences] = await Promise.all([
+    plugins.missing(observation, wanted),
+    settings.differences(observation),
+  ]);
   const noted = noteObservation(observation.observed, Date.now());
   return { ...observation, observed: { ...observation.observed, missingPlugins, differences, opState: noted } };
 }

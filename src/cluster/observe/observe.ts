@@ -66,6 +66,17 @@ export async function observe(
   return { observed, nodes };
 }
 
+/** Like {@link observe}, for planning. Without a load balancer no stage reads the targets, for which every node is probed. */
+export async function observeToPlan(
+  access: ClusterView,
+  spec: ClusterSpec,
+  opState: OperationState,
+  hook: HookState | null = null,
+): Promise<Observation> {
+  const platform = spec.balancer_address === null ? { ...access.platform, targets: async () => null } : access.platform;
+  return await observe({ ...access, platform }, spec, opState, hook);
+}
+
 /**
  * Like {@link observe}, for a command that reports what it sees. If a node does not answer it observes again, and a
  * third time while that hides the leader. A rejected login is not repeated.

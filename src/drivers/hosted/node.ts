@@ -162,8 +162,9 @@ else echo gone; fi`;
     const script = `${LOCK}
 cd /etc/systemd/system
 if [ -e ${name}.service ] || systemctl --quiet is-active ${name}.service; then
-  # A former leader sleeps for ten seconds before it exits.
-  timeout 1.5 systemctl stop ${name}.service || systemctl kill --signal=KILL ${name}-engine.service 2>/dev/null || true
+  # A former leader would sleep for ten seconds before it exits, and nothing that the engine could save is kept.
+  systemctl stop --no-block ${name}.service
+  systemctl kill --signal=KILL ${name}-engine.service 2>/dev/null || true
   systemctl stop ${name}.service
   [ ! -e ${name}.service ] || systemctl --quiet --no-reload disable ${name}.service
   systemctl reset-failed '${name}*' 2>/dev/null || true

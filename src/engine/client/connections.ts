@@ -42,6 +42,9 @@ export class Connections implements EngineWire {
   readonly #isPlain: boolean;
   readonly #connectMs: number;
   #closed = false;
+  #session: Buffer | undefined;
+  /** When the engine last closed a connection that this client would have kept. */
+  #dismissedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly origin: string,
@@ -53,12 +56,7 @@ export class Connections implements EngineWire {
     this.#isPlain = origin.startsWith('http:');
     this.#agent = this.#isPlain
       ? plainAgentOf(dial, { keepAlive: dial !== undefined })
-      : agentOf(tls, dial, {
-          keepAlive: true,
-          timeout: IDLE_MS,
-          // A resumed TLS session would hide that a restarted listener now trusts other client certificates.
-          maxCachedSessions: 0,
-        });
+      : agentOf(tls, dial, { keepAlive: true, timeout: IDLE_MS }, () => this.#resumable);
   }
 
   async send({ path, ...request }: WireRequest): Promise<EngineAnswer> {
@@ -66,6 +64,7 @@ export class Connections implements EngineWire {
     const onRequest = (sent: ClientRequest) =>
       sent.once('socket', (socket) => {
         if (sent.reusedSocket || (this.#isPlain && !socket.connecting)) return;
+        socket.on('session', (session: Buffer) => (this.#session = session));
         const late = () => sent.destroy(failure(NOT_CONNECTED, `no connection within ${this.#connectMs} ms`));
         const timer = setTimeout(late, this.#connectMs);
         for (const event of [this.#isPlain ? 'connect' : 'secureConnect', 'close'])
@@ -77,7 +76,16 @@ export class Connections implements EngineWire {
       agent: this.#agent,
       onRequest,
     });
+    if (headers.connection === 'close') this.#dismissedAt = performance.now();
     return { status, text, location: headers.location ?? null };
+  }
+
+  /**
+   * An engine that is about to leave closes every connection. A resumed TLS session stands in for a kept connection, and
+   * for no longer: it skips the listener's check of our certificate.
+   */
+  get #resumable(): Buffer | undefined {
+    return performance.now() - this.#dismissedAt < IDLE_MS ? this.#session : undefined;
   }
 
   /** Ends every connection at once. Running requests fail. */
@@ -107,12 +115,21 @@ export function plainAgentOf(dial: Dial | undefined, options: AgentOptions = {})
   return agent;
 }
 
-/** Node's agent for these connections. They go directly to the address, or through `dial`. */
-export function agentOf(tls: EngineTls, dial: Dial | undefined, options: AgentOptions): Agent {
+/**
+ * Node's agent for these connections. They go directly to the address, or through `dial`.
+ *
+ * @param session the TLS session to resume. @default none
+ */
+export function agentOf(
+  tls: EngineTls,
+  dial: Dial | undefined,
+  options: AgentOptions,
+  session?: () => Buffer | undefined,
+): Agent {
   const { servername } = tls;
   const agent = new Agent({ ...(servername !== undefined && { servername }), ...options });
   agent.createConnection = (given, tell) => {
-    const secured = () => ({ ...(given as ConnectionOptions), secureContext: contextOf(tls) });
+    const secured = () => ({ ...(given as ConnectionOptions), secureContext: contextOf(tls), session: session?.() });
     if (dial === undefined) return connect(secured());
     // The code that waits for the connection also handles errors of its TLS handshake.
     dial().then(

@@ -83,7 +83,7 @@ export async function convergeCluster(
       return converged;
     });
   });
-  await tryPlanningAccess(environment, observation);
+  await tryPlanningAccess(environment, spec, observation);
   return observation;
 }
 

@@ -6,11 +6,9 @@ import {
   isMasterKeyExposed,
   type Logins,
   leaderOf,
-  NO_OP_STATE,
   namespaceRisk,
   type Observation,
   OpStateStore,
-  observe,
   observeWithRetry,
   type PublishedUrls,
   type Risk,
@@ -22,7 +20,7 @@ import {
   specialPlugins,
 } from '../../cluster/index.js';
 import { KnownAuthorities, SealedStore, WorkingStore } from '../../custody/index.js';
-import { EngineError, EngineUnreachable, engineCapabilities, executableAudit } from '../../engine/index.js';
+import { EngineError, EngineUnreachable, executableAudit } from '../../engine/index.js';
 import type { Environment } from '../../environment/index.js';
 import {
   clusterPlatform,
@@ -34,7 +32,7 @@ import {
   withCluster,
 } from '../../environment/index.js';
 import { isRemote } from '../../platforms/index.js';
-import { hasPeerSeal, slownessOf } from '../../schema/index.js';
+import { hasPeerSeal } from '../../schema/index.js';
 import { isDenied } from '../../state/index.js';
 import { statusFromOutside } from './status-without-agent.js';
 
@@ -128,15 +126,17 @@ async function observeReadOnly(
 }
 
 /** Which namespaces a change of the leader would seal; null for none, and without a login for plans. */
-export async function namespaceRiskToPlan(environment: Environment): Promise<Risk | null> {
-  const [spec, access] = await Promise.all([readSpec(environment.store), readPlanningAccess(environment.store)]);
-  if (!spec || !access || !engineCapabilities(spec.engine).sealableNamespaces) return null;
-  const view = await viewToPlan(environment, spec, access, { elsewhere: await isRemote(environment) });
-  try {
-    return namespaceRisk(await sealableNamespaces(view, await observe(view, spec, NO_OP_STATE)));
-  } finally {
-    await view.logins.close();
-  }
+export async function namespaceRiskToPlan(
+  environment: Environment,
+  spec: ClusterSpec,
+  observation: Observation,
+): Promise<Risk | null> {
+  const access = await readPlanningAccess(environment.store);
+  if (!access) return null;
+  const logins = observerLogins(environment, spec, access);
+  return namespaceRisk(
+    await sealableNamespaces({ logins, reader: 'observer' }, observation).finally(() => logins.close()),
+  );
 }
 
 /**
@@ -149,7 +149,7 @@ export async function publishedUrlsToPlan(
   observation: Observation,
 ): Promise<PublishedUrls> {
   const access = await readPlanningAccess(environment.store);
-  const observer = access && observerLogins(environment, access);
+  const observer = access && observerLogins(environment, spec, access);
   const partial =
     observer && (await readPublishedUrls(observer, observation, 'observer').finally(() => observer.close()));
   if (partial?.unread.length === 0) return partial;
@@ -165,7 +165,7 @@ export async function viewToPlan(
   access: PlanningAccess,
   client: { readonly elsewhere: boolean },
 ): Promise<ClusterView> {
-  const logins = observerLogins(environment, access, slownessOf(spec.settings));
+  const logins = observerLogins(environment, spec, access);
   const platform = client.elsewhere
     ? await platformFromOutside(environment, spec, logins)
     : // Agents on this host can be asked directly.

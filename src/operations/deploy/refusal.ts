@@ -11,7 +11,7 @@ import {
   namedRecipients,
   type Observed,
   OpStateStore,
-  observe,
+  observeToPlan,
   type PlanProblem,
   planContextOf,
   problemError,
@@ -55,7 +55,7 @@ export async function assertStackAccepted(environment: Environment, spec: Cluste
   const judged = (one: ClusterSpec) => [one.engine, one.seal.type, one.former_seal?.type, Object.keys(one.members)];
   if (!deployed || isDeepStrictEqual(judged(deployed), judged(spec))) return;
   const opState = await new OpStateStore(environment.store).read();
-  const { observed } = await withCluster(environment, spec, (access) => observe(access, spec, opState));
+  const { observed } = await withCluster(environment, spec, (access) => observeToPlan(access, spec, opState));
   const refusal = deployRefusal(desiredOf(spec), observed, true);
   if (refusal?.cause === 'stack') throw problemError(refusal);
 }

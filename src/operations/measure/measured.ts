@@ -85,7 +85,7 @@ class Measurement {
       void this.#writes?.start();
       void this.#keptWrites?.start();
     }
-    this.#writes?.follow(step);
+    for (const one of [this.#watch, this.#writes, this.#keptWrites]) one?.follow(step);
   }
 
   /** Ends whatever still runs. */

@@ -14,7 +14,7 @@ import {
   type NodeSighting,
   SILENCE_MS,
 } from '../../rollout-report/index.js';
-import { SERVING_CODES } from '../../schema/index.js';
+import { SERVING_CODES, type Step } from '../../schema/index.js';
 import { Throttle } from './throttle.js';
 
 const INTERVAL_MS = 200;
@@ -34,6 +34,8 @@ type Servers = readonly { readonly node_id: string; readonly voter: boolean }[];
 /** Watches who is a member and who is the leader, without changing anything: batch tokens and reads only. */
 export class MembershipWatch {
   readonly moments: MembershipSighting[] = [];
+  readonly #throttle = new Throttle();
+  #pause = new AbortController();
   #running = true;
   #watching: Promise<void> = Promise.resolve();
   #servers: Servers = [];
@@ -50,19 +52,26 @@ export class MembershipWatch {
     this.#watching = this.#watch();
   }
 
+  /** Adapts to the step that begins. */
+  follow(step: Step): void {
+    if (this.#throttle.follow(step)) this.#pause.abort();
+  }
+
   /** Observes once more, then stops. */
   async stop(): Promise<void> {
     this.#running = false;
+    this.#pause.abort();
     await this.#watching;
   }
 
   async #watch(): Promise<void> {
-    const throttle = new Throttle();
     while (!this.signal.aborted) {
       const last = !this.#running;
-      await throttle.time(() => this.#poll()).catch(() => undefined);
+      this.#pause = new AbortController();
+      await this.#throttle.time(() => this.#poll()).catch(() => undefined);
       if (last) return this.#noteGap(Date.now(), this.moments.at(-1)?.nodes);
-      await delay(throttle.pause(INTERVAL_MS), undefined, { signal: this.signal }).catch(() => undefined);
+      const signal = AbortSignal.any([this.signal, this.#pause.signal]);
+      await delay(this.#throttle.pause(INTERVAL_MS), undefined, { signal }).catch(() => undefined);
     }
   }
 

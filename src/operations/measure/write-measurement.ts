@@ -1,6 +1,7 @@
 import type { ClusterSpec } from '../../cluster/index.js';
 import { bundle, operatorIdentityFor } from '../../custody/index.js';
 import { type Environment, entryOf } from '../../environment/index.js';
+import { shared } from '../../lib/index.js';
 import { Canary, type CanaryRecord, clientsWith, loginProbe, POLICIES } from '../../rollout-report/index.js';
 import { CERTIFICATE_MOUNT, hasPortBlock, reasonOf, type Step } from '../../schema/index.js';
 import { Throttle } from './throttle.js';
@@ -25,6 +26,7 @@ interface MeasurementOptions {
 /** Writes to the cluster during a deploy and measures them. Problems of the measurement are only told in its record. */
 export class WriteMeasurement {
   #canary: Promise<Canary<unknown> | null> | undefined;
+  readonly #throttle = new Throttle();
   #problem: string | null = null;
   #isMoving = false;
   /** Servers hold their clients, so a request shows the gap by its own duration, and more requests would lengthen it. */
@@ -63,7 +65,8 @@ export class WriteMeasurement {
   /** Adapts to the step that begins: measures more often while leadership moves. */
   follow(step: Step): void {
     this.#isMoving = step.type === 'step-down';
-    void this.#canary?.then((canary) => canary?.pace(this.#intervalMs));
+    const isDue = this.#throttle.follow(step);
+    void this.#canary?.then((canary) => canary?.pace(this.#intervalMs, isDue));
   }
 
   async stop(): Promise<CanaryRecord> {
@@ -88,14 +91,21 @@ export class WriteMeasurement {
     const { working, signer } = this.environment;
     const { certificate: cert, key } = await operatorIdentityFor('operator', working, signer);
     const ca = bundle((await signer.authorities()).server);
-    const { host, port, servername, pinned = '', by } = await entryOf(this.environment, this.spec);
+    const {
+      host,
+      port,
+      servername,
+      pinned = '',
+      by,
+    } = await shared(`entry of ${this.environment.store.location}`, () => entryOf(this.environment, this.spec));
     if (by === 'node') throw new Error('the load balancer cannot be reached from here');
     this.#isHeld = by === 'server';
     const dial = by === 'server' ? (await this.environment.platformClient()).dialEngine : null;
     const probe = loginProbe(CERTIFICATE_MOUNT, 'gate');
-    const throttle = new Throttle();
-    const write: typeof probe.write = (...args) => throttle.time(() => probe.write(...args));
     const { connection = 'fresh', outlastsHold } = this.options;
+    // A kept connection costs little, and must not become idle because of slow requests.
+    const write: typeof probe.write =
+      connection === 'kept' ? probe.write : (...args) => this.#throttle.time(() => probe.write(...args));
     const slowness = outlastsHold ? HELD_SLOWNESS : 1;
     const canary = new Canary({
       address: `https://${host}:${port}`,
@@ -103,7 +113,7 @@ export class WriteMeasurement {
       policy: { ...POLICIES.none, deadlineMs: POLICIES.none.deadlineMs * slowness },
       connection,
       probe: { ...probe, write },
-      spacingMs: () => (this.#isMoving || connection === 'kept' ? 0 : throttle.pause(0)),
+      spacingMs: () => (this.#isMoving ? 0 : this.#throttle.pause(0)),
       intervalMs: this.#intervalMs,
       // Logins that pile up at the next leader would lengthen the gap for everybody.
       crowdedAt: 1,

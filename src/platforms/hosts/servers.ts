@@ -1,11 +1,15 @@
 import { dirname } from 'node:path';
+import type { Destination } from '../../channel/index.js';
 import { HostedMachine, type HostedNode, HostShell, ServicesNode } from '../../drivers/index.js';
-import { hasTerminal } from '../../lib/index.js';
+import { hasTerminal, Recent } from '../../lib/index.js';
 import { type Host, hasPortBlock } from '../../schema/index.js';
 import { type EnvironmentStore, readIdentity } from '../../state/index.js';
 import { type LoginWay, noMachine } from '../client.js';
 import { type EnrolledMachine, MachineRegistry } from '../machine-registry.js';
 import type { ClientOwner } from '../platform.js';
+
+/** For how long an edit of the SSH configuration may go unnoticed. */
+const CONFIGURATION_MS = 20_000;
 
 /** The servers of an environment: the records of their nodes, and root's shell on each. */
 export class Servers {
@@ -13,6 +17,7 @@ export class Servers {
   readonly registry: MachineRegistry;
   readonly #project: string;
   readonly #store: EnvironmentStore;
+  readonly #destinations = new Recent<Destination>(CONFIGURATION_MS);
 
   constructor({ name, store, paths }: ClientOwner) {
     this.environment = name;
@@ -50,7 +55,7 @@ export class Servers {
 
   /** Logs in to a host. @throws QuorateError of {@link HostShell.on} */
   async logIn<T>(host: Host, work: (shell: HostShell) => Promise<T>, way: LoginWay = {}): Promise<T> {
-    return await HostShell.on(host, { project: this.#project, ...way }, work);
+    return await HostShell.on(host, { project: this.#project, destinations: this.#destinations, ...way }, work);
   }
 
   /** Logs in to the host of a node. */

@@ -1,11 +1,15 @@
 import { Tunnel } from '../../channel/index.js';
-import { isAbsent, tunnelScript } from '../../drivers/index.js';
+import { type HostShell, isAbsent, tunnelScript } from '../../drivers/index.js';
+import { Recent } from '../../lib/index.js';
 import { ipOf } from '../../schema/index.js';
 import type { EnrolledMachine } from '../machine-registry.js';
 import type { Servers } from './servers.js';
 
 /** After a failed login the next one waits for this long: servers ban addresses that fail often. */
 const AGAIN_MS = 10_000;
+
+/** An apply continues with the tunnels of its plan. Each new one starts Node.js on its server. */
+const opened = new Recent<Tunnel>(60_000, ({ isOpen }) => isOpen);
 
 interface Line {
   readonly tunnel: Promise<Tunnel>;
@@ -44,12 +48,13 @@ export class Tunnels {
 
   #open(machine: EnrolledMachine, failure?: Line['failure']): Line {
     const [key, servers] = [keyOf(machine), this.servers];
-    const tunnel = servers.shell(machine, async (shell) => {
+    const start = async (shell: HostShell) => {
       const ids = (await servers.nodes())
         .filter((one) => ipOf(one.address) === ipOf(machine.address))
         .map(({ id }) => id);
       return await Tunnel.over(shell.spawn(tunnelScript(servers.environment, [machine.id, ...ids])));
-    });
+    };
+    const tunnel = opened.of(`${servers.environment} ${key}`, () => servers.shell(machine, start));
     const line: Line = { tunnel, failure };
     this.#lines.set(key, line);
     tunnel.then(

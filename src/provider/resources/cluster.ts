@@ -289,7 +289,11 @@ async function warnIfPaused({ config, provider, warn }: Context): Promise<void> 
 }
 
 async function warnOfNamespaces({ prior, provider, warn }: Context): Promise<void> {
-  const risk = prior && (await namespaceRiskToPlan(provider.environment(prior.environment)));
+  // Terraform plans again during the apply.
+  if (prior === null || provider.run.hasApplied) return;
+  const { spec, observation } = (await provider.observed(prior.environment)) ?? {};
+  const risk =
+    spec && observation && (await namespaceRiskToPlan(provider.environment(prior.environment), spec, observation));
   if (risk) warn(`${risk.code}: this change may seal namespaces`, risk.message);
 }
 

@@ -118,8 +118,15 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
         (config.node_addresses.includes(old.address) && (await hosting.isOn(old.id, host, signal)));
       if (isHere) await hosting.logIn(old.id, host);
     }
-    await retireMoved(environment, hosting, host, ctx);
-    const [kept] = await repairServer(environment, hosting, host, ctx);
+    const examine = () => hosting.examine(host, { signal, patient: true });
+    const findings = await examine();
+    await retireMoved(environment, hosting, findings, ctx);
+    const [kept] = await repairServer(
+      environment,
+      hosting,
+      findings.moved.length > 0 ? await examine() : findings,
+      ctx,
+    );
     if (kept && kept.kind !== 'unrecorded') throw staleNode(environment.name, kept, true);
     const { address, waits } = await addressFor(environment, config, progress);
     const id = await hosting.create({
@@ -142,7 +149,10 @@ export const hostedMachine = defineResource(quorateHostedMachine).handledBy({
     await assertRenamed(hosting, prior, host, signal);
     await hosting.logIn(prior.id, host);
     if (prior.status === 'halted' && planned.status === 'running') {
-      await repairServer(environment, hosting, host, { signal, progress });
+      await repairServer(environment, hosting, await hosting.examine(host, { signal, patient: true }), {
+        signal,
+        progress,
+      });
       await hosting.start(prior.id, signal);
     }
     const networks = changedNetworks(prior.seed, config.seed);

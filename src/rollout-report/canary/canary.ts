@@ -104,9 +104,9 @@ export class Canary<T> {
     this.#tick();
   }
 
-  /** Changes the time from one write to the next, in milliseconds. */
-  pace(intervalMs: number): void {
-    if (intervalMs === this.#intervalMs) return;
+  /** Changes the time from one write to the next, in milliseconds. @param isDue ends a longer pause. @default false */
+  pace(intervalMs: number, isDue = false): void {
+    if (intervalMs === this.#intervalMs && !isDue) return;
     this.#intervalMs = intervalMs;
     this.#ticksLeft = 0;
     clearInterval(this.#timer);

@@ -46,7 +46,9 @@ export function gapOf(samples: readonly Sample[]): Gap | null {
   let [from, latest] = [first.at, 0];
   for (const to of [...acknowledged.toSorted((one, other) => one - other), end]) {
     while ((begun[latest + 1]?.at ?? Number.POSITIVE_INFINITY) <= from) latest++;
-    const gapMs = to - from - (begun[latest]?.pause ?? 0);
+    const { at, pause } = begun[latest] ?? first;
+    // A change of pace cuts a pause short.
+    const gapMs = to - from - Math.min(pause, (begun[latest + 1]?.at ?? Number.POSITIVE_INFINITY) - at);
     if (gapMs > gap.gapMs) gap = { gapMs, from, to };
     from = to;
   }

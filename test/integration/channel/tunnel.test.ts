@@ -43,6 +43,27 @@ test('requests with a body reach the agent, many at once', async () => {
   tunnel.close();
 });
 
+test('reads share a connection, and open another one when the agent has closed it or resets it', async () => {
+  const path = join(dir, 'counted.sock');
+  let [connections, resets] = [0, false];
+  const server = createServer((request, response) => {
+    if (resets) request.socket.destroy();
+    else response.end(`${connections}`);
+    resets = false;
+  }).on('connection', () => (connections += 1));
+  await once(server.listen(path), 'listening');
+  const tunnel = await Tunnel.over(start());
+  const read = async () => (await tunnelChannel(async () => tunnel, path).request({ method: 'GET', path: '/' })).body;
+  for (let reads = 0; reads < 30; reads++) expect(await read()).toBe(1);
+  server.closeAllConnections();
+  expect(await read()).toBe(2);
+  resets = true;
+  expect(await read()).toBe(3);
+  server.close().closeAllConnections();
+  await expect(read()).rejects.toThrow(AgentUnreachable);
+  tunnel.close();
+});
+
 test('a stream that is larger than every window arrives unchanged', async () => {
   const tunnel = await Tunnel.over(start());
   const sent = randomBytes(30 << 20);

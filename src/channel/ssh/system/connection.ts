@@ -40,7 +40,8 @@ export class SystemSsh {
    * @throws QuorateError `QRT-HOST-UNKNOWN`, `QRT-HOST-KEY`, `QRT-HOST-LOGIN` or `QRT-HOST-UNREACHABLE`
    */
   static async open(host: Host, project: string, options: LoginOptions): Promise<SystemSsh> {
-    const to = await destinationOf(host, project, options.signal);
+    const read = () => destinationOf(host, project, options.signal);
+    const to = await (options.destinations?.of(JSON.stringify([host, project]), read) ?? read());
     return new SystemSsh(to, options, await holdMaster(to, options));
   }
 

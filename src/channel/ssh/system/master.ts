@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { promptly, Serializer } from '../../../lib/index.js';
+import { promptly, type Recent, Serializer } from '../../../lib/index.js';
 import { cannotLogIn, type FailedLogin, isSlow, loginError } from './failure.js';
 import { logIn, mayPrompt, type Prompts } from './login.js';
 import type { Destination } from './options.js';
@@ -12,6 +12,8 @@ export interface LoginOptions extends Prompts {
   readonly signal?: AbortSignal | undefined;
   /** Whether a login that took too long is tried again: a busy host is not a dead one. @default false */
   readonly patient?: boolean;
+  /** Saves a process for each login. @default the SSH configuration is read every time */
+  readonly destinations?: Recent<Destination>;
 }
 
 /** A login in progress. It is aborted when nobody waits for it any more. */

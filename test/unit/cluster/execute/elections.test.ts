@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { converge } from '../../../../src/cluster/execute/converge.js';
-import { observe } from '../../../../src/cluster/observe/observe.js';
+import { observeToPlan } from '../../../../src/cluster/observe/observe.js';
 import { SettingsCheck } from '../../../../src/cluster/settings/check.js';
 import type { Convergence } from '../../../../src/cluster/steps/context.js';
 import { runStep } from '../../../../src/cluster/steps/run-step.js';
@@ -22,7 +22,7 @@ const NO_LEADER = new EngineError('PUT', 'sys', 500, ['local node not active but
 async function convergeAfter(error: Error, seconds: number[]) {
   let observed = withReport(running(THREE), THREE[1], { admitted: false });
   vi.spyOn(SettingsCheck.prototype, 'differences').mockResolvedValue([]);
-  vi.mocked(observe).mockImplementation(async () => observationOf({}, observed));
+  vi.mocked(observeToPlan).mockImplementation(async () => observationOf({}, observed));
   vi.mocked(runStep)
     .mockReset()
     .mockImplementation(async () => {

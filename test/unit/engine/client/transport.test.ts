@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { Duplex, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { EngineClientOptions } from '../../../../src/engine/client/options.js';
 import { EngineClient, EngineError, EngineUnreachable } from '../../../../src/engine/index.js';
@@ -302,4 +303,18 @@ test('a tunneled connection that was reset while it was idle is not used again',
   await delay(50);
   await client.stepDown({ deadlineMs: 5_000 });
   expect(tunnels).toHaveLength(2);
+});
+
+test('a TLS session is resumed only in place of a connection that the engine has just closed', async () => {
+  const resumed: boolean[] = [];
+  answer = (request, response) => {
+    resumed.push((request.socket as TLSSocket).isSessionReused());
+    response.writeHead(200, { connection: 'close' }).end('{}');
+  };
+  const ask = (client: EngineClient) => client.answer({ method: 'GET', path: 'sys/health' });
+  const client = open();
+  for (const one of [client, client, client, open()]) await ask(one);
+  await delay(4_100);
+  await ask(client);
+  expect(resumed).toEqual([false, true, true, false, false]);
 });

@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { Throttle } from '../../../../src/operations/measure/throttle.js';
+import type { Step } from '../../../../src/schema/index.js';
 
 test.each([
   [[20, 20, 20, 20, 20], 200],
@@ -14,4 +15,15 @@ test.each([
   for (const ms of durations) await throttle.time(async () => (now += ms));
   clock.mockRestore();
   expect(throttle.pause(200)).toBe(pause);
+});
+
+test('a measurement pauses for a second during steps that clients do not notice, and is due when these end', () => {
+  const throttle = new Throttle();
+  const steps = (['join', 'open', 'admit', 'promote'] as const).map((type) => ({ type, node: 'a' }) as Step);
+  expect(steps.map((step) => [throttle.follow(step), throttle.pause(200)])).toEqual([
+    [false, 1_000],
+    [false, 1_000],
+    [true, 200],
+    [false, 200],
+  ]);
 });

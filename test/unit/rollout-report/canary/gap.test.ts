@@ -16,6 +16,11 @@ describe('the gap', () => {
     expect(gapOf(writes(1_000, 0, 0))).toMatchObject({ gapMs: 0, failed: 0 });
   });
 
+  test('is not hidden by a long pause that was cut short', () => {
+    const samples = [{ ...sampleAt(1, BEGIN, 5), pause: 1_000 }, sampleAt(2, BEGIN + 100, 805)];
+    expect(gapOf(samples)).toMatchObject({ gapMs: 800 });
+  });
+
   test('counts from when a write was acknowledged, not from when it was begun', () => {
     const hanging = [sampleAt(1, BEGIN, 5), sampleAt(2, BEGIN + 50, 600), sampleAt(3, BEGIN + 100, 551)];
     expect(gapOf(hanging)).toMatchObject({ gapMs: 595, failed: 0 });
