@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { type CommandIO, decodeText, processIO } from '../lib/index.js';
@@ -34,6 +34,7 @@ import { refusal } from './init/questions.js';
 import { reviewWorkflow } from './init/review-workflow.js';
 import { assertComplete } from './init/set-up.js';
 import { additionsTo, isGuided, PLATFORM_NAMES, type TargetOptions, targetOf } from './init/target.js';
+import { hasOwnProdStack, PROD_STACK } from './init/template.js';
 
 const FOR_WORKFLOW = {
   git: '\nCommit the archive of Quorate: the workflow runs no install scripts, so it could not build the git URL.',
@@ -109,7 +110,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const onAws = isGuided(options.platform);
   assertComplete(options, onAws);
   const hasSetUp = onAws || (options.ops ?? options.backup) !== undefined;
-  const isNew = (options.hosts ?? options.platform) !== undefined && !exists('stacks/prod.ts');
+  const isNew = (options.hosts ?? options.platform) !== undefined && !hasOwnProdStack(cwd);
   if (hasSetUp && !isNew) return await extend(io, options);
   const isEmpty = (options.hosts ?? options.platform) !== undefined && !exists('package.json');
   const known = isEmpty ? NEW_PACKAGE.content : readPackage(cwd);
@@ -121,7 +122,7 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   const paths = isProject && pathsOf(cwd);
   const target = await targetOf(io, options, manager.run);
   const style: ProjectStyle = { suffix, manager, withConfiguration, ...paths };
-  const writesStack = !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
+  const writesStack = isNew || !exists('stacks/lab.ts') || !exists('stacks/prod.ts');
   const hasCluster = target?.parts.engine !== undefined;
   if (!writesStack || hasCluster) refuseEngine(options);
   const release = writesStack && !hasCluster ? await startingRelease(io, options, target ? 'prod' : 'lab') : undefined;
@@ -134,13 +135,14 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
     [workflow.path]: workflow.text,
   };
   // An existing project has its own app file, whatever its name is: do not add main.ts.
-  const missing = Object.entries(files).filter(([name]) => !exists(name) && !(isProject && name === 'main.ts'));
+  const isWanted = (name: string) => !exists(name) || (isNew && name === PROD_STACK);
+  const missing = Object.entries(files).filter(([name]) => isWanted(name) && !(isProject && name === 'main.ts'));
   const specs = missingPackages(forked ?? known, forked ? forkedPackages(target?.packages) : target?.packages);
   const obstacle = exists(workflow.path) ? null : obstacleInCi(known);
   const needsQuorate = obstacle === 'git' || (target !== undefined && !hasQuorate(cwd, known));
 
   const changes = [
-    ...missing.map(([name]) => `write    ${name}`),
+    ...missing.map(([name]) => (exists(name) ? `replace  ${name}, an unedited template` : `write    ${name}`)),
     ...(forked ? [`declare  cdktf as ${FORK.cdktf}`] : []),
     ...(target?.generatesKey ? ['generate your PGP key'] : []),
     ...[...(needsQuorate ? ['quorate'] : []), ...specs].map((spec) => `install  ${spec}`),
@@ -148,6 +150,8 @@ async function initialize(io: CommandIO, options: InitOptions): Promise<number> 
   if (!options.yes && !(await isConfirmed(io, changes))) return EXIT.failed;
   const packages = [...(needsQuorate ? [await ownSpec(io)] : []), ...specs];
   const key = target?.generatesKey ? await generateOperatorKey(io, manager.run, hasCluster) : undefined;
+  // It may have been edited during the questions.
+  if (isNew && !hasOwnProdStack(cwd)) rmSync(join(cwd, PROD_STACK), { force: true });
   for (const [name, text] of [...missing, ...(key ? [key.file] : [])]) write(io, name, text);
   await target?.storeSecrets?.();
   if (forked)

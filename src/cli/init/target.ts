@@ -16,6 +16,7 @@ import { inspectServers } from './servers.js';
 import { askForSetUp, type SetUpOptions } from './set-up.js';
 import { linesToAdd, setUpParts } from './set-up-stack.js';
 import { sourceOf } from './source.js';
+import { hasOwnProdStack } from './template.js';
 
 /** The options of `init` that choose a production stack. */
 export interface TargetOptions extends SetUpOptions, AwsOptions {
@@ -40,7 +41,7 @@ export const isGuided = (platform: string | undefined): platform is keyof typeof
  */
 export async function targetOf(io: CommandIO, options: TargetOptions, run: string): Promise<Target | undefined> {
   const { hosts, platform } = options;
-  if ((hosts ?? platform) !== undefined && existsSync(join(io.cwd, 'stacks', 'prod.ts'))) {
+  if ((hosts ?? platform) !== undefined && hasOwnProdStack(io.cwd)) {
     throw new QuorateError(
       'QRT-PROJECT',
       'stacks/prod.ts exists, and init overwrites no file',

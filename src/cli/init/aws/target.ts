@@ -86,7 +86,11 @@ export async function additionsTo(io: CommandIO, options: AwsOptions, run: strin
 /** A cluster cannot move, so the options and the credentials have to agree with the stack. */
 async function readStack(io: CommandIO, options: AwsOptions, text: string) {
   if (text.includes("'FILL-IN'"))
-    throw new QuorateError('QRT-PROJECT', 'stacks/prod.ts is a template, and init overwrites no file', NEVER_DEPLOYED);
+    throw new QuorateError(
+      'QRT-PROJECT',
+      'stacks/prod.ts is an edited template, and init overwrites no file',
+      NEVER_DEPLOYED,
+    );
   const configuration = await configurationIfLocked(io);
   const declared = configuration === undefined ? undefined : (await siteChecks()).declaredIn(configuration);
   if (configuration === undefined ? !text.includes('Platform.aws(') : declared === undefined)

@@ -315,13 +315,16 @@ describe('an existing stack', () => {
     expect((await init(...FLAGS)).stdout).toContain('has these options already');
   });
 
-  test('that is the template of a plain init is replaced once the user has deleted it', async () => {
+  test('that is the template of a plain init is replaced, unless the user has edited it', async () => {
     const { dir, init, attempt, stack } = await workstation();
     writeFileSync(path.join(dir, 'package.json'), '{}');
     await call(initCommand, dir, ['--yes', '--no-install']);
     expect(sent).toEqual([]);
-    expect((await attempt(...FLAGS)).stderr).toMatch(/QRT-PROJECT.*is a template.*delete it/s);
-    rmSync(path.join(dir, 'stacks/prod.ts'));
+    const template = stack();
+    writeFileSync(path.join(dir, 'stacks/prod.ts'), `${template}// mine\n`);
+    expect((await attempt(...FLAGS)).stderr).toMatch(/QRT-PROJECT.*is an edited template.*delete it/s);
+    expect(stack()).toContain('// mine');
+    writeFileSync(path.join(dir, 'stacks/prod.ts'), template.replaceAll('\n', '\r\n'));
     expect((await init(...FLAGS)).stdout).not.toContain('Add to');
     expect(stack()).toContain(`const ACCOUNT = '${ACCOUNT}';`);
     expect(sent).toContain('GetCallerIdentity');
