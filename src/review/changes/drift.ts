@@ -4,15 +4,18 @@ import { isRefreshOnly, type PlanDocument, type ResourceChange } from '../plan/f
 import { equal } from '../value/equal.js';
 import { field, isRecord, isUnset } from '../value/json.js';
 import { overlaps } from '../value/path.js';
+import { ignoringOwnRules } from './own-rules.js';
 import { type Reviewed, reviewedChange } from './resource-change.js';
 
 /** What changed outside of Terraform, split by whether anything in the plan depends on it. */
 export function driftOf(plan: PlanDocument, masker: Masker): { relevant: Reviewed[]; irrelevant: number } {
   // In a plan made with -refresh-only, everything that the apply would do is listed as drift, moves included.
   const whole = isRefreshOnly(plan);
-  const drifted = (plan.resource_drift ?? [])
+  if (!plan.resource_drift?.length) return { relevant: [], irrelevant: 0 };
+  const withoutOwnRules = ignoringOwnRules(plan);
+  const drifted = plan.resource_drift
     .map(withoutCounts)
-    .map((raw) => reviewedChange(whole ? raw : withoutEmptyValues(raw), masker));
+    .map((raw) => reviewedChange(whole ? raw : narrowed(raw, withoutOwnRules(raw).change.after), masker));
   const noted = drifted.filter((item) => item.change.kind !== 'no-op' && (whole || isNoted(item)));
   const relevant = noted.filter((item) => whole || isRelevant(item, plan));
   relevant.sort((a, b) => byRank(a.change, b.change));
@@ -28,10 +31,13 @@ function withoutCounts(raw: ResourceChange): ResourceChange {
   return { ...raw, change: { ...raw.change, before, after } };
 }
 
-/** At the first refresh, many providers store an empty list, map or text for what was not set. */
-function withoutEmptyValues(raw: ResourceChange): ResourceChange {
+/**
+ * Replaces the refreshed values by these, less the empty lists, maps and texts that many providers store at the first
+ * refresh for what was not set.
+ */
+function narrowed(raw: ResourceChange, refreshed: unknown): ResourceChange {
   const { before, actions } = raw.change;
-  const after = keepingUnset(before, raw.change.after);
+  const after = keepingUnset(before, refreshed);
   if (actions.join() !== 'update' || equal(after, raw.change.after)) return raw;
   return { ...raw, change: { ...raw.change, after, actions: equal(before, after) ? ['no-op'] : actions } };
 }

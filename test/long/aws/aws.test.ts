@@ -118,6 +118,7 @@ describe.runIf(HAS_MACHINES && HAS_PROVIDER)('the stack prod on emulated AWS', D
   test('has nothing to review after it is created by one deploy', async () => {
     const { exitCode, text } = await review();
     expect(exitCode, text).toBe(0);
+    expect(text).not.toContain('aws_security_group');
   });
 
   test('has nothing to do at a second deploy', async ({ annotate }) => {

@@ -55,6 +55,23 @@ describe('kinds of change beyond the built-in resources', () => {
     expect(driftOf({ ...steps, converged: true }, { ...none, converged: false })).toHaveLength(1);
   });
 
+  it('the rules that a security group has from their own resources are no drift, but any other rule is', () => {
+    const port = { from_port: 8200, to_port: 8200 };
+    const resources = [{ cidr_ipv4: '10.0.0.0/8' }, { referenced_security_group_id: 'sg-1' }].map((peer, index) => {
+      const values = { security_group_id: 'sg-1', ip_protocol: 'tcp', ...port, ...peer };
+      const address = `aws_vpc_security_group_ingress_rule.rule${index}`;
+      return { address, actions: ['no-op'], before: values, after: values } as SyntheticChange;
+    });
+    const driftOf = (id: string, ...cidr_blocks: string[]) => {
+      const ingress = [{ protocol: 'tcp', ...port, cidr_blocks, self: true }];
+      const drifted = change(update('aws_security_group.nodes', { id, ingress: [] }, { id, ingress }));
+      return reviewSynthetic(resources, {}, { resource_drift: [drifted] }).drift;
+    };
+    expect(driftOf('sg-1', '10.0.0.0/8')).toEqual([]);
+    expect(driftOf('sg-1', '10.0.0.0/8', '0.0.0.0/0')).toHaveLength(1);
+    expect(driftOf('sg-2', '10.0.0.0/8')).toHaveLength(1);
+  });
+
   it('drift is shown when something depends on it, and counted otherwise', () => {
     const drifted = (address: string, name: string) => change(update(address, { [name]: 1 }, { [name]: 2 }));
     const review = reviewSynthetic(

@@ -1,0 +1,29 @@
+// A security group also lists the rules that are resources of their own, but only from the refresh after their apply on.
+import { groupBy } from '../../lib/index.js';
+import type { PlanDocument, ResourceChange } from '../plan/format.js';
+import { type Rule, ruleKey } from '../semantic/network/rule.js';
+import { isRuleList, ownersOf, rulesOfList, rulesOfResource } from '../semantic/network/rules-of.js';
+import { field, isRecord } from '../value/json.js';
+
+/** Returns a function that takes the rules of the plan's own rule resources out of a firewall's drift. */
+export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: ResourceChange) => ResourceChange {
+  const byOwner = groupBy(resource_changes ?? [], ({ type, change }) =>
+    ownersOf(type).map((name) => field(change.before, name)),
+  );
+  return (drift) => {
+    const { before, after } = drift.change;
+    const id = field(after, 'id');
+    const resources = typeof id === 'string' ? byOwner.get(id) : undefined;
+    if (!resources || !isRecord(before) || !isRecord(after)) return drift;
+    const keyOf = (rule: Rule) => ruleKey(rule.peer === id ? { ...rule, peer: 'self' } : rule);
+    const own = new Set(resources.flatMap(({ type, change }) => rulesOfResource(type, change.before)).map(keyOf));
+    // A rule that somebody has deleted is the drift of its own resource.
+    const isExplained = (name: string) => {
+      const known = new Set(rulesOfList(name, before[name], drift.type).map(keyOf));
+      return rulesOfList(name, after[name], drift.type).every((rule) => own.has(keyOf(rule)) || known.has(keyOf(rule)));
+    };
+    const lists = Object.keys(after).filter((name) => isRuleList(drift.type, name) && isExplained(name));
+    const unchanged = Object.fromEntries(lists.map((name) => [name, before[name]]));
+    return { ...drift, change: { ...drift.change, after: { ...after, ...unchanged } } };
+  };
+}
