@@ -4,11 +4,13 @@ import { type RequestOptions, request as tlsRequest } from 'node:https';
 import { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { SecureContext } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 
 /** Node's options, with a body. The request is plain HTTP unless `url` or `protocol` specifies `https:`. */
 export interface HttpRequest extends RequestOptions {
   readonly url?: string | URL;
+  readonly secureContext?: SecureContext;
   /** A stream is destroyed when the request ends. */
   readonly body?: string | Uint8Array | Readable | null | undefined;
   /** Fails the request, or its response, after this long without a byte in either direction. @default no limit */

@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { createSecureContext, type SecureContext } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { type HttpRequest, httpRequest } from '../../lib/http.js';
 import {
@@ -63,7 +65,7 @@ export async function requestPeer(
   const response = await httpRequest({
     protocol: 'https:',
     ...request,
-    ...peerTls(node),
+    secureContext: contextOf(node),
     ...listenerOf(address, 'peers'),
     servername: id,
     localAddress: ipOf(node.identity.address),
@@ -74,6 +76,16 @@ export async function requestPeer(
   });
   if (response.statusCode === 200) return response;
   throw new Error(refusal.safeParse(await bodyOf(response)).data?.message ?? NOT_UNDERSTOOD);
+}
+
+/** A context takes longer to create than a handshake, so it is kept until the node's certificates change. */
+let kept: { readonly options: object; readonly context: SecureContext } | undefined;
+
+function contextOf(node: Node): SecureContext {
+  const options = peerTls(node);
+  if (kept === undefined || !isDeepStrictEqual(kept.options, options))
+    kept = { options, context: createSecureContext(options) };
+  return kept.context;
 }
 
 /** Null if it is not JSON: the messages of parsers quote the answer. */

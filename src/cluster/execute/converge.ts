@@ -213,6 +213,7 @@ async function runHead(
 ): Promise<OperationState> {
   const outcomes = await Promise.all(head.map((one) => runOne(convergence, one)));
   if (head.some(({ step }) => REWRITES.includes(step.type))) convergence.settings.forget();
+  if (head[0]?.step.type === 'keep-settings' && outcomes[0]?.outcome.ok) convergence.settings.noteCorrected();
   const opState = head.reduce(
     (noted, { step }, index) => noteAfterStep(noted, step, outcomes[index]?.outcome ?? { ok: true }, Date.now()),
     before,

@@ -49,6 +49,11 @@ export class SettingsCheck {
     this.#found = null;
   }
 
+  /** Notes that a step has just corrected the settings, and found no difference left. */
+  noteCorrected(): void {
+    this.#found = [];
+  }
+
   /** Compares again when the last old member has left: its renewal role can go, and the image's plugins can be used. */
   #noteMembers({ observed }: Observation): void {
     const members = observed.cluster?.membership?.servers.map(({ id }) => id);

@@ -114,11 +114,11 @@ ${restoreOwners(this.#layout.home)}`;
 
   /** Gives it `nft`. @throws QuorateError `QRT-HOST-UNFIT` when the host has none and cannot download a usable one */
   async provideNft(): Promise<void> {
-    await this.shell.run('download nftables', `cd ${this.#layout.root}\n${NFT}`).catch((cause: unknown) => {
+    const script = `cd ${this.#layout.root}\n(${NFT})\n${filterCheck(`${this.#layout.root}/nft/nft`)}`;
+    const output = await this.shell.run('download nftables', script).catch((cause: unknown) => {
       if (!(cause instanceof QuorateError && cause.code === 'QRT-HOST-COMMAND')) throw cause;
       throw new QuorateError('QRT-HOST-UNFIT', reasonOf(cause), `${NFT_FIX} Then deploy again.`, { cause });
     });
-    const output = await this.shell.run('check nftables', filterCheck(`${this.#layout.root}/nft/nft`));
     assertNoProblems(this.shell, filterProblems(output));
   }
 

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { rmSync } from 'node:fs';
+import { expect, test, vi } from 'vitest';
 import { disksWithSnapshot, isNewStorage } from '../../../../src/operations/deploy/first-copy.js';
 import { OUTSIDE } from '../../../../src/schema/index.js';
 import { spec, THREE } from '../../../support/cluster/spec/example.js';
@@ -38,6 +39,18 @@ test('the first copy fails if a member has no disk space for the snapshot, and n
     code: 'QRT-SNAPSHOT-STORAGE',
     message: expect.stringContaining('b-11111111 could not receive'),
   });
+});
+
+test('the first copy continues with an older snapshot if the newest is deleted during its transfer', async () => {
+  const { members, world, prepare } = await cluster();
+  const [older, newest] = [await put(members[1].disk, 5), await put(members[0].disk, 1)];
+  await put(members[0].disk, 9);
+  vi.spyOn(world.requests, 'push').mockImplementation((request) => {
+    if (request.includes('offer')) rmSync(members[0].disk.archiveOf(newest.id));
+    return 0;
+  });
+  expect(await prepare()).toHaveLength(2);
+  expect(await idsOn(members[1].disk)).toEqual([older.id]);
 });
 
 const copyingTo = (host: string, change = {}) =>
