@@ -34,6 +34,7 @@ export function doctorCommand(io: CommandIO = processIO): Command {
           progress: io.note,
           asCaller: name === undefined ? undefined : (read) => asCaller(io, name, read),
         };
+        if (io.interactive && name !== undefined) io.note(`checking ${name} and its machines …`);
         const report = await readDoctorReport(request, environment);
         const checks = quiet ? report.checks.filter(({ result }) => result !== 'ok') : report.checks;
         if (json) io.print(JSON.stringify({ ...report, checks }, null, 2));

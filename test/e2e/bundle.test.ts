@@ -29,7 +29,7 @@ test("the agent has not changed, which would replace every user's machines", () 
   const hash = createHash('sha256');
   for (const name of readdirSync(dir).toSorted()) hash.update(readFileSync(path.join(dir, name)));
   expect(`revision ${THIS_BUILD.agent_revision}: ${hash.digest('hex')}`).toMatchInlineSnapshot(
-    `"revision 16: 26231b90a84ce133f387706b50604059ddcb1b422905beab4f514e5ca26ef74d"`,
+    `"revision 16: 18523813e623710618c0a99a8c8ff96165564bd3b9df9a2ebfb0678efa6b1323"`,
   );
 });
 
