@@ -70,7 +70,8 @@ const WORDS: Words = {
   'accept-loss': ({ version }) => `accept the data loss of rolling back to ${version}`,
   'plant-canary': () => 'plant a canary',
 
-  'open-secrets': ({ verb, path, snapshot }) => `${verb} ${path} ${verb === 'compare' ? 'with' : 'from'} snapshot ${snapshot}`,
+  'open-secrets': ({ verb, path, snapshot }) =>
+    `${verb} ${path} ${verb === 'compare' ? 'with' : 'from'} snapshot ${snapshot}`,
   'copy-secrets': ({ from, to }) => `copy ${from} to ${to}`,
   'replace-secrets': ({ path }) => `move it to ${path}`,
   'revoke-certificates': ({ path }) => `revoke certificates of ${path} again`,
