@@ -9,13 +9,22 @@ const LONGEST_MS = 2_000;
 const QUIET_MS = 1_000;
 /** Steps that change neither votes nor the way of clients. */
 const QUIET_STEPS: readonly Step['type'][] = [
-  ...(['give-seal-key', 'keep-settings', 'configure', 'hold', 'join', 'open', 'unseal', 'prove'] as const),
-  ...(['try-version', 'hook', 'settle'] as const),
+  'give-seal-key',
+  'keep-settings',
+  'configure',
+  'hold',
+  'join',
+  'open',
+  'unseal',
+  'prove',
+  'try-version',
+  'hook',
+  'settle',
 ];
 
 /**
- * Slows a measurement down while its requests are slow, or nothing happens to clients. At a fixed rate it would starve the deploy that it measures, on
- * a busy workstation or on small servers.
+ * Slows a measurement down while its requests are slow, or nothing happens to clients. At a fixed rate it would starve
+ * the deploy that it measures, on a busy workstation or on small servers.
  */
 export class Throttle {
   #durations: readonly number[] = Array(WINDOW).fill(0);

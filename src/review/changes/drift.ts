@@ -15,7 +15,7 @@ export function driftOf(plan: PlanDocument, masker: Masker): { relevant: Reviewe
   const withoutOwnRules = ignoringOwnRules(plan);
   const drifted = plan.resource_drift
     .map(withoutCounts)
-    .map((raw) => reviewedChange(whole ? raw : narrowed(raw, withoutOwnRules(raw).change.after), masker));
+    .map((raw) => reviewedChange(whole ? raw : narrowed(raw, withoutOwnRules(raw)), masker));
   const noted = drifted.filter((item) => item.change.kind !== 'no-op' && (whole || isNoted(item)));
   const relevant = noted.filter((item) => whole || isRelevant(item, plan));
   relevant.sort((a, b) => byRank(a.change, b.change));

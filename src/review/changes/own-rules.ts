@@ -5,8 +5,8 @@ import { type Rule, ruleKey } from '../semantic/network/rule.js';
 import { isRuleList, ownersOf, rulesOfList, rulesOfResource } from '../semantic/network/rules-of.js';
 import { field, isRecord } from '../value/json.js';
 
-/** Returns a function that takes the rules of the plan's own rule resources out of a firewall's drift. */
-export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: ResourceChange) => ResourceChange {
+/** Returns a function that gives a firewall's refreshed values, without the rules of the plan's own rule resources. */
+export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: ResourceChange) => unknown {
   const byOwner = groupBy(resource_changes ?? [], ({ type, change }) =>
     ownersOf(type).map((name) => field(change.before, name)),
   );
@@ -14,7 +14,7 @@ export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: Re
     const { before, after } = drift.change;
     const id = field(after, 'id');
     const resources = typeof id === 'string' ? byOwner.get(id) : undefined;
-    if (!resources || !isRecord(before) || !isRecord(after)) return drift;
+    if (!resources || !isRecord(before) || !isRecord(after)) return after;
     const keyOf = (rule: Rule) => ruleKey(rule.peer === id ? { ...rule, peer: 'self' } : rule);
     const own = new Set(resources.flatMap(({ type, change }) => rulesOfResource(type, change.before)).map(keyOf));
     // A rule that somebody has deleted is the drift of its own resource.
@@ -24,6 +24,6 @@ export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: Re
     };
     const lists = Object.keys(after).filter((name) => isRuleList(drift.type, name) && isExplained(name));
     const unchanged = Object.fromEntries(lists.map((name) => [name, before[name]]));
-    return { ...drift, change: { ...drift.change, after: { ...after, ...unchanged } } };
+    return { ...after, ...unchanged };
   };
 }
