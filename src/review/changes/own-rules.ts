@@ -17,10 +17,12 @@ export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: Re
     if (!resources || !isRecord(before) || !isRecord(after)) return after;
     const keyOf = (rule: Rule) => ruleKey(rule.peer === id ? { ...rule, peer: 'self' } : rule);
     const own = new Set(resources.flatMap(({ type, change }) => rulesOfResource(type, change.before)).map(keyOf));
-    // A rule that somebody has deleted is the drift of its own resource.
     const isExplained = (name: string) => {
-      const known = new Set(rulesOfList(name, before[name], drift.type).map(keyOf));
-      return rulesOfList(name, after[name], drift.type).every((rule) => own.has(keyOf(rule)) || known.has(keyOf(rule)));
+      const earlier = rulesOfList(name, before[name], drift.type);
+      const [known, present] = [earlier.map(keyOf), rulesOfList(name, after[name], drift.type).map(keyOf)];
+      // An apply may have deleted a rule resource. But without a rule that denied, more traffic passes.
+      const keepsDenials = earlier.every((rule) => rule.allows || present.includes(keyOf(rule)));
+      return keepsDenials && present.every((key) => own.has(key) || known.includes(key));
     };
     const lists = Object.keys(after).filter((name) => isRuleList(drift.type, name) && isExplained(name));
     const unchanged = Object.fromEntries(lists.map((name) => [name, before[name]]));

@@ -72,6 +72,23 @@ describe('kinds of change beyond the built-in resources', () => {
     expect(driftOf('sg-2', '10.0.0.0/8')).toHaveLength(1);
   });
 
+  it('the loss of a rule that denied is drift, also in a network ACL with rule resources', () => {
+    const values = { network_acl_id: 'acl-1', rule_number: 200, rule_action: 'allow', cidr_block: '0.0.0.0/0' };
+    const resource: SyntheticChange = {
+      address: 'aws_network_acl_rule.all',
+      actions: ['no-op'],
+      before: values,
+      after: values,
+    };
+    const driftOf = (action: string) => {
+      const ingress = [{ rule_no: 100, action, cidr_block: '10.9.0.0/16' }];
+      const drifted = change(update('aws_network_acl.nodes', { id: 'acl-1', ingress }, { id: 'acl-1', ingress: [] }));
+      return reviewSynthetic([resource], {}, { resource_drift: [drifted] }).drift;
+    };
+    expect(driftOf('deny')).toHaveLength(1);
+    expect(driftOf('allow')).toEqual([]);
+  });
+
   it('drift is shown when something depends on it, and counted otherwise', () => {
     const drifted = (address: string, name: string) => change(update(address, { [name]: 1 }, { [name]: 2 }));
     const review = reviewSynthetic(
