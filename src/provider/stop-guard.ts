@@ -1,8 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   AUTOPILOT_INTERVAL_MS,
+  type ClusterAccess,
   mayStop,
   noteObservation,
+  type Observation,
   type ObservedNode,
   OpStateStore,
   observeToPlan,
@@ -31,20 +33,25 @@ export async function assertMayStop(environment: Environment, machineId: string)
   let opState = await new OpStateStore(environment.store).read();
   if (opState.dissolved) return;
   const until = Date.now() + PATIENCE_MS;
-  const look = () => withCluster(environment, spec, (access) => observeToPlan(access, spec, opState));
-  for (let isFirst = true; ; isFirst = false) {
-    // Terraform destroys the machines of all slots at once. A second reading has to begin after the first.
-    const { observed } = await (isFirst ? shared(`members of ${environment.store.location}`, look) : look());
+  const look = (access: ClusterAccess) => observeToPlan(access, spec, opState);
+  const isAllowedBy = async ({ observed }: Observation) => {
     opState = noteObservation(observed, Date.now());
     const verdict = mayStop(machineId, { ...observed, opState }, 2 * AUTOPILOT_INTERVAL_MS);
-    if (verdict.may) return;
+    if (verdict.may) return true;
     // The convergence has swept it, and kept no record of its removal.
     const isUnconfirmed = verdict.problem.code === 'QRT-REMOVAL-UNCONFIRMED';
-    if (isUnconfirmed && (await (await environment.platformClient()).state(machineId)) === 'gone') return;
+    if (isUnconfirmed && (await (await environment.platformClient()).state(machineId)) === 'gone') return true;
     const isPassing = PASSING.includes(verdict.problem.code) && observed.nodes.some(mayRun);
     if (!isPassing || Date.now() > until) throw problemError(verdict.problem);
-    await delay(INTERVAL_MS);
-  }
+    return false;
+  };
+  // Terraform destroys the machines of all slots at once. A second reading has to begin after the first.
+  const first = await shared(`members of ${environment.store.location}`, () => withCluster(environment, spec, look));
+  if (await isAllowedBy(first)) return;
+  await withCluster(environment, spec, async (access) => {
+    do await delay(INTERVAL_MS);
+    while (!(await isAllowedBy(await look(access))));
+  });
 }
 
 /** A store records its cluster before any node gets data. If a node has some, this store is older than that cluster. */

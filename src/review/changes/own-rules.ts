@@ -20,7 +20,7 @@ export function ignoringOwnRules({ resource_changes }: PlanDocument): (drift: Re
     const isExplained = (name: string) => {
       const earlier = rulesOfList(name, before[name], drift.type);
       const [known, present] = [earlier.map(keyOf), rulesOfList(name, after[name], drift.type).map(keyOf)];
-      // An apply may have deleted a rule resource. But without a rule that denied, more traffic passes.
+      // A lost rule resource is drift of its own, unless an apply deleted it. Without a denial, more traffic passes.
       const keepsDenials = earlier.every((rule) => rule.allows || present.includes(keyOf(rule)));
       return keepsDenials && present.every((key) => own.has(key) || known.includes(key));
     };

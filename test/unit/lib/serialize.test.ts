@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Serializer } from '../../../src/lib/serialize.js';
+import { Serializer, shared } from '../../../src/lib/serialize.js';
 
 describe('a serializer', () => {
   it('runs functions one after the other, in the order given, also when the first takes longer', async () => {
@@ -29,5 +29,19 @@ describe('a serializer', () => {
     const success = one.run(async () => 'second');
     await expect(failure).rejects.toThrow('the first failed');
     await expect(success).resolves.toBe('second');
+  });
+});
+
+describe('shared work', () => {
+  it('runs once for the callers who wait for the same key, and again for a later one', async () => {
+    let runs = 0;
+    const work = async () => ++runs;
+    expect(await Promise.all([shared('a', work), shared('a', work), shared('b', work)])).toEqual([1, 1, 2]);
+    expect(await shared('a', work)).toBe(3);
+  });
+
+  it('does not keep a failure', async () => {
+    await expect(shared('a', () => Promise.reject(new Error('no leader')))).rejects.toThrow('no leader');
+    await expect(shared('a', async () => 'read')).resolves.toBe('read');
   });
 });

@@ -72,6 +72,23 @@ describe('kinds of change beyond the built-in resources', () => {
     expect(driftOf('sg-2', '10.0.0.0/8')).toHaveLength(1);
   });
 
+  it('a rule resource that somebody deleted is drift, once', () => {
+    const address = 'aws_vpc_security_group_ingress_rule.clients';
+    const port = { from_port: 8200, to_port: 8200 };
+    const values = { security_group_id: 'sg-1', ip_protocol: 'tcp', ...port, cidr_ipv4: '10.0.0.0/8' };
+    const other = { ...values, cidr_ipv4: '10.1.0.0/16' };
+    const group = (...cidr_blocks: string[]) => ({ id: 'sg-1', ingress: [{ protocol: 'tcp', ...port, cidr_blocks }] });
+    const resource_drift = [
+      change({ address, actions: ['delete'], before: values, after: null }),
+      change(update('aws_security_group.nodes', group('10.0.0.0/8', '10.1.0.0/16'), group('10.1.0.0/16'))),
+    ];
+    const changes: SyntheticChange[] = [
+      { address, actions: ['create'], before: null, after: values },
+      { address: `${address}_too`, actions: ['no-op'], before: other, after: other },
+    ];
+    expect(reviewSynthetic(changes, {}, { resource_drift }).drift.map((one) => one.address)).toEqual([address]);
+  });
+
   it('the loss of a rule that denied is drift, also in a network ACL with rule resources', () => {
     const values = { network_acl_id: 'acl-1', rule_number: 200, rule_action: 'allow', cidr_block: '0.0.0.0/0' };
     const resource: SyntheticChange = {
