@@ -9,15 +9,9 @@ interface TimedSuite extends Suite {
 /** Assumed for a suite that has never passed. */
 const UNMEASURED_SECONDS = 600;
 
-/**
- * The loads that each worker takes, in order of preference. The third takes only light suites: with three others at a
- * time, starved engines lose elections.
- */
-const WORKERS: readonly (readonly Suite['load'][])[] = [
-  ['exclusive', 'normal', 'light'],
-  ['normal', 'light'],
-  ['light'],
-];
+/** The tenths of two cores that a suite is given. With more than all of them, starved engines lose elections. */
+const TENTHS: Readonly<Record<Suite['load'], number>> = { exclusive: 10, normal: 4, lab: 3, light: 2 };
+const MOST_AT_A_TIME = 3;
 
 /**
  * Runs suites of the same load in their order. A suite starts only if its last duration fits into the remaining time,
@@ -32,50 +26,42 @@ export async function runWithin<S extends TimedSuite>(
 ): Promise<S[]> {
   const fits = ({ pass }: S) => (pass?.seconds ?? UNMEASURED_SECONDS) <= secondsLeft();
   const pending = new Set(suites);
-  const fitting = () => [...pending].filter(fits);
-  const start = async (suite: S) => {
-    pending.delete(suite);
-    await run(suite);
-  };
-  const work = async (loads: readonly Suite['load'][]) => {
-    const next = () => take(batchesOf(fitting())[0] ?? [], loads);
-    for (let suite = next(); suite; suite = next()) await start(suite);
-  };
-  while (fitting().length > 0) {
-    await Promise.all(WORKERS.map(work));
-    const [first] = fitting();
-    if (first?.load === 'exclusive') await start(first);
+  const running = new Map<S, Promise<S>>();
+  for (;;) {
+    const suite = nextOf([...pending].filter(fits), [...running.keys()]);
+    if (suite) {
+      pending.delete(suite);
+      running.set(
+        suite,
+        run(suite).then(() => suite),
+      );
+    } else if (running.size > 0) running.delete(await Promise.race(running.values()));
+    else return [...pending];
   }
-  return [...pending];
 }
 
 /** How many seconds {@link runWithin} takes without a budget, if each suite takes as long as in its last pass. */
 export function secondsOfRun(suites: readonly TimedSuite[]): number {
-  let total = 0;
-  for (const pending of batchesOf(suites)) {
-    const workers = WORKERS.map((loads) => ({ loads, end: 0 }));
-    while (pending.length > 0) {
-      const able = workers.filter(({ loads }) => pending.some(({ load }) => loads.includes(load)));
-      const next = able.reduce((earliest, worker) => (worker.end < earliest.end ? worker : earliest));
-      next.end += take(pending, next.loads)?.pass?.seconds ?? 0;
-    }
-    total += Math.max(...workers.map(({ end }) => end));
+  const pending = new Set(suites);
+  const ends = new Map<TimedSuite, number>();
+  for (let now = 0; ; ) {
+    const suite = nextOf([...pending], [...ends.keys()]);
+    const [first] = [...ends].sort(([, a], [, b]) => a - b);
+    if (suite) {
+      pending.delete(suite);
+      ends.set(suite, now + (suite.pass?.seconds ?? 0));
+    } else if (first) {
+      ends.delete(first[0]);
+      now = first[1];
+    } else return now;
   }
-  return total;
 }
 
-/** Each exclusive suite, and the suites between them. A batch starts when the one before it has ended. */
-function batchesOf<S extends Suite>(suites: readonly S[]): S[][] {
-  const batches: S[][] = [[]];
-  for (const suite of suites) {
-    if (suite.load === 'exclusive') batches.push([suite], []);
-    else batches.at(-1)?.push(suite);
-  }
-  return batches;
-}
-
-/** Removes and returns the first suite of the most preferred load. */
-function take<S extends Suite>(pending: S[], loads: readonly Suite['load'][]): S | undefined {
-  const index = loads.map((load) => pending.findIndex((suite) => suite.load === load)).find((found) => found >= 0);
-  return index === undefined ? undefined : pending.splice(index, 1)[0];
+/** The first suite for which there is room. None overtakes an exclusive suite, which would then never start. */
+function nextOf<S extends Suite>(pending: readonly S[], running: readonly Suite[]): S | undefined {
+  if (running.length >= MOST_AT_A_TIME) return undefined;
+  const free = running.reduce((rest, { load }) => rest - TENTHS[load], TENTHS.exclusive);
+  const hasRoom = ({ load }: Suite) => TENTHS[load] <= free;
+  const suite = pending.find((one) => hasRoom(one) || one.load === 'exclusive');
+  return suite && hasRoom(suite) ? suite : undefined;
 }

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { SOAK } from '../../support/soak.js';
-import { ROOT } from '../imports.js';
+import { ROOT, withHelpers } from '../imports.js';
 import { SETTINGS } from './settings.js';
 
 /** A test file, relative to `test/` and without its extension, and its settings. */
@@ -38,7 +38,6 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/consistency/servers', 'openbao'],
   ],
   'openbao-repairs': [
-    ['long/large/compact', 'openbao', 'peers'],
     ['long/repairs/outage', 'openbao', 'transit', 'nspawn'],
     ['long/repairs/scale', 'openbao', 'peers'],
   ],
@@ -52,7 +51,6 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
     ['long/rollout-faults/losses', 'openbao', 'peers'],
     ['long/rollouts/rollback', 'openbao', 'peers'],
     ['long/zero-errors/crashes', 'openbao'],
-    ['long/zero-errors/servers', 'openbao'],
   ],
   'openbao-sick': [
     ['long/sick/balancer', 'openbao'],
@@ -74,11 +72,7 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
   planner: [['unit/property/laws'], ['unit/property/non-voters']],
   'qemu-hosts': [['long/hosts/lifecycle', 'openbao', 'qemu']],
-  'qemu-machines': [
-    ['long/servers/machines', 'openbao', 'qemu'],
-    ['long/servers/rig', 'openbao', 'qemu'],
-  ],
-  'qemu-servers': [['e2e/servers', 'openbao', 'qemu']],
+  'qemu-machines': [['long/servers/machines', 'openbao', 'qemu']],
   reviews: [['e2e/parts/review/offline-edits']],
   'set-up-servers': [['e2e/servers', 'openbao']],
   trial: [['e2e/parts/sandbox/trial-unit']],
@@ -91,11 +85,16 @@ const REPEATS: Readonly<Record<string, readonly Entry[]>> = {
   ],
 };
 
-/** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. The rig has none. */
+/** Suites that keep two cores busy. Alongside another suite, their engines would lose elections. */
 const EXCLUSIVE =
-  /^(?!long\/servers\/rig ).* qemu\b|^(integration\/upgrade|e2e\/servers)\b|^long\/(aws-guides\/year|aws\/zero-errors|large\/upgrade|qemu\/reboot|sick\/(faults|balancer))\b/;
+  / qemu\b|^(integration\/upgrade|e2e\/servers)\b|^long\/(aws-guides\/year|aws\/zero-errors|large\/upgrade|qemu\/reboot|sick\/(faults|balancer)|zero-errors\/(balancer|servers))\b/;
 /** Its long form runs all of `npm test`. */
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
+
+/** Helpers that start servers, virtual machines or a cloud's emulator. */
+const MORE_THAN_A_LAB = /^test\/support\/(stock\/rig|aws\/|clouds\/|qemu\/)/;
+/** Suites with containers, many nodes or busy clients. */
+const LARGE_LAB = / nspawn\b|^long\/(consistency|followers|large|machines|random-troubles|troubles)\//;
 
 /** Files that spend most of their time waiting for timeouts or intervals. */
 export const LIGHT: readonly string[] = [
@@ -119,8 +118,8 @@ export interface Suite {
   /** Relative to the project. */
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
-  /** An exclusive suite runs alone, a normal one beside one other, and a light one beside two others. */
-  readonly load: 'exclusive' | 'normal' | 'light';
+  /** Decides what can run beside it. `lab`: it starts at most a small lab of processes. */
+  readonly load: 'exclusive' | 'normal' | 'lab' | 'light';
 }
 
 function suiteOf(shard: string, entry: Entry): Suite {
@@ -134,7 +133,9 @@ function suiteOf(shard: string, entry: Entry): Suite {
 
 function loadOf(id: string, path: string): Suite['load'] {
   if (EXCLUSIVE.test(id) || (SOAK && id === EXCLUSIVE_IN_LONG_FORM)) return 'exclusive';
-  return LIGHT.includes(path) ? 'light' : 'normal';
+  if (LIGHT.includes(path)) return 'light';
+  const isLarge = LARGE_LAB.test(id) || withHelpers(`test/${path}.test.ts`).some((file) => MORE_THAN_A_LAB.test(file));
+  return isLarge ? 'normal' : 'lab';
 }
 
 function suitesInDirectories(): Suite[] {

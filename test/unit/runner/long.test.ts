@@ -29,6 +29,14 @@ test('every file that is listed as light belongs to a light suite', () => {
   expect(new Set(files)).toEqual(new Set(LIGHT.map((path) => `test/${path}.test.ts`)));
 });
 
+test.each([
+  ['repairs/scale', 'lab'],
+  ['openbao-repairs/repairs-outage', 'normal'],
+  ['hosts/firewalls', 'normal'],
+  ['aws/aws', 'normal'],
+  ['zero-errors/servers', 'exclusive'],
+])('the load of %s is %s', (name, load) => expect(suite(name).load).toBe(load));
+
 describe('results', () => {
   test.each([
     [3, 0, 0, 'passed'],
@@ -144,7 +152,7 @@ test('runs keep their budget, share the cores as they may, run each suite once, 
   onTestFinished(() => void vi.useRealTimers());
   const budget = 100;
   const kinds = fc.array(
-    fc.tuple(fc.integer({ min: 1, max: budget }), fc.constantFrom('exclusive', 'normal', 'light')),
+    fc.tuple(fc.integer({ min: 1, max: budget }), fc.constantFrom('exclusive', 'normal', 'lab', 'light')),
   );
   let most = 0;
   const property = fc.asyncProperty(kinds, async (given) => {
@@ -153,7 +161,8 @@ test('runs keep their budget, share the cores as they may, run each suite once, 
     const run = async (one: SuiteStatus) => {
       most = Math.max(most, running.add(one).size);
       if ([...running].some(({ load }) => load === 'exclusive')) expect(running.size).toBe(1);
-      expect([...running].filter(({ load }) => load !== 'light').length).toBeLessThanOrEqual(2);
+      const loads = [...running].map(({ load }) => load).filter((load) => load !== 'light');
+      if (loads.length > 2) expect(loads.filter((load) => load === 'normal').length).toBeLessThanOrEqual(1);
       await new Promise((resolve) => setTimeout(resolve, (one.pass?.seconds ?? 0) * 1_000));
       running.delete(one);
       done.push(one.name);
