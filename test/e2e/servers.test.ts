@@ -1,10 +1,8 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { Authority } from '../support/engine/authority.js';
 import { EVERYTHING } from '../support/everything.js';
-import { SERVERS } from '../support/labs/platform.js';
 import { InitStack } from '../support/mistakes/init-stack.js';
 import { Team } from '../support/platforms/hosts/team.js';
-import { HAS_QEMU } from '../support/qemu/virtual-machine.js';
 import { HAS_RIG } from '../support/stock/rig.js';
 import { listenForWebhook } from '../support/webhook.js';
 import { protectedBackups } from './servers/backups.js';
@@ -20,14 +18,13 @@ import { sickServer } from './servers/sick-server.js';
 import { snapshots } from './servers/snapshots.js';
 import { upgrade } from './servers/upgrade.js';
 
-const timeout = SERVERS === 'qemu' ? 3_600_000 : 1_200_000;
-const isPossible = HAS_RIG && (SERVERS !== 'qemu' || HAS_QEMU);
+const timeout = 1_200_000;
 
-describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a jump host', { timeout }, () => {
+describe.runIf(HAS_RIG)('the stack of init --hosts --ops --backup, behind a jump host', { timeout }, () => {
   const scenario = { timeout } as Scenario;
 
   beforeAll(async () => {
-    scenario.team = await Team.start(SERVERS, [OLD, NEW]);
+    scenario.team = await Team.start('nspawn', [OLD, NEW]);
     scenario.backup = await scenario.team.rent('backup');
     const { team, backup } = scenario;
     // As on the RHEL family.
@@ -47,15 +44,12 @@ describe.runIf(isPossible)('the stack of init --hosts --ops --backup, behind a j
   snapshots(scenario);
   if (EVERYTHING) protectedBackups(scenario);
   isolation(scenario);
-  // On virtual machines, `qemu-hosts` has the upgrade and the lost server, and `long/qemu/reboot` the reboot.
-  if (SERVERS !== 'qemu') {
-    if (EVERYTHING) test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
-    recovery(scenario);
-    pullRequests(scenario);
-    upgrade(scenario);
-    reboots(scenario);
-    if (EVERYTHING) sickServer(scenario);
-    if (EVERYTHING) lostServer(scenario);
-  }
+  if (EVERYTHING) test('random mistakes cost nothing', () => new InitStack(scenario.team).play(1, 'unchanged'));
+  recovery(scenario);
+  pullRequests(scenario);
+  upgrade(scenario);
+  reboots(scenario);
+  if (EVERYTHING) sickServer(scenario);
+  if (EVERYTHING) lostServer(scenario);
   destroy(scenario);
 });

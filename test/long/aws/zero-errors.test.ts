@@ -1,4 +1,4 @@
-// Clients that never retry, behind a Network Load Balancer that is as slow as Amazon's.
+// Clients that never retry, behind a Network Load Balancer that is as slow as Amazon's. The upgrade is in `aws-guides/year`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,7 +14,6 @@ import {
   terraformIn,
 } from '../../support/aws/prod-account.js';
 import { HAS_PROVIDER } from '../../support/aws/provider.js';
-import { changeImage } from '../../support/labs/other-image.js';
 import { person } from '../../support/labs/people.js';
 import { describeOutcome, type Target, withStrictClients } from '../../support/platforms/hosts/strict-clients.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
@@ -75,11 +74,6 @@ describe.runIf(HAS_RIG && HAS_PROVIDER)('clients of a Network Load Balancer', DE
     changeStack(account.lab, 'nodes: 3,', 'nodes: 3, ui: true,');
     const { text, replaced } = await deployUnderLoad('restart');
     expect([text.match(/^ +restart /gm)?.length, replaced]).toEqual([3, 0]);
-  });
-
-  test('see none in an upgrade', async () => {
-    changeImage(account.lab);
-    expect(await deployUnderLoad('upgrade')).toMatchObject({ replaced: 3 });
   });
 
   test('see none while the leader is replaced', async () => {

@@ -4,11 +4,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { snapshotManifest } from '../../../src/schema/index.js';
 import { Holders, threePeople } from '../../support/labs/holders.js';
 import { Lab } from '../../support/labs/lab.js';
-import { ENGINES } from '../../support/labs/openbao.js';
 import { type Person, stackFor } from '../../support/labs/people.js';
 import { processesBelow } from '../../support/labs/processes.js';
+import { oneEngine } from '../../support/soak.js';
 
-describe.each(ENGINES)('a snapshot in escrow whose shares are with people, %s', (engine) => {
+describe.each(oneEngine('openbao'))('a snapshot in escrow whose shares are with people, %s', (engine) => {
   let people: readonly Person[];
   let binary: string;
   let lab: Lab;

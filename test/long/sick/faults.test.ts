@@ -8,6 +8,7 @@ import type { Server } from '../../support/platforms/hosts/servers.js';
 import { SERVER_FAULTS, type ServerFault, withNode } from '../../support/sick/faults.js';
 import { activeOf, codeOf, MOUNT, startWard, urlOf } from '../../support/sick/ward.js';
 import { Writers } from '../../support/sick/writers.js';
+import { oneEngine } from '../../support/soak.js';
 import { HAS_RIG } from '../../support/stock/rig.js';
 
 const RELEASE = `${ENGINE.name}@${ENGINE.version}`;
@@ -114,6 +115,9 @@ describe.runIf(HAS_RIG)(`three servers with ${RELEASE}`, { timeout: 600_000 }, (
         expect((await activeAmong(ward.servers)) === leader).toBe(fault.leader === 'stays');
       });
     });
+
+    // The agents' part does not depend on the engine.
+    if (!oneEngine('openbao').includes(ENGINE.name)) return;
 
     test.runIf(possible)("on a standby's server", async () => {
       const { leader, standbys } = await roles();

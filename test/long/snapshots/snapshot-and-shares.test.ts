@@ -7,15 +7,15 @@ import { generationsIn } from '../../../src/snapshots/index.js';
 import { threePeople } from '../../support/labs/holders.js';
 import { Lab } from '../../support/labs/lab.js';
 import { LabAccess, MOUNT } from '../../support/labs/lab-access.js';
-import { ENGINES } from '../../support/labs/openbao.js';
 import { changeImage } from '../../support/labs/other-image.js';
 import { type Person, stacksFor } from '../../support/labs/people.js';
+import { oneEngine } from '../../support/soak.js';
 
 const SECRET = { value: 'from the beginning' };
 const WAITING = { STANDBY_OF: 'outside' };
 
 // Three people hold the shares, and two are needed. Each test restores what an earlier one has left.
-describe.each(ENGINES)('a snapshot and shares of %s', (engine) => {
+describe.each(oneEngine('vault'))('a snapshot and shares of %s', (engine) => {
   let people: readonly Person[];
   let binary: string;
   let origin: Lab;
