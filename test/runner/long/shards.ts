@@ -91,8 +91,8 @@ const EXCLUSIVE =
 /** Its long form runs all of `npm test`. */
 const EXCLUSIVE_IN_LONG_FORM = 'long/packages/readme';
 
-/** Helpers that start servers, virtual machines or a cloud's emulator. */
-const MORE_THAN_A_LAB = /^test\/support\/(stock\/rig|aws\/|clouds\/|qemu\/)/;
+/** Helpers that start servers, virtual machines, a cloud's emulator or busy clients. */
+const MORE_THAN_A_LAB = /^test\/support\/(stock\/rig|aws\/|clouds\/|qemu\/|labs\/(voter-watch|numbered-writes))/;
 /** Suites with containers, many nodes or busy clients. */
 const LARGE_LAB = / nspawn\b|^long\/(consistency|followers|large|machines|random-troubles|troubles)\//;
 

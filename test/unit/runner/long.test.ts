@@ -30,7 +30,8 @@ test('every file that is listed as light belongs to a light suite', () => {
 });
 
 test.each([
-  ['repairs/scale', 'lab'],
+  ['shares/ceremony', 'lab'],
+  ['repairs/scale', 'normal'],
   ['openbao-repairs/repairs-outage', 'normal'],
   ['hosts/firewalls', 'normal'],
   ['aws/aws', 'normal'],
