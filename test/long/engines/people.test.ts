@@ -43,7 +43,7 @@ describe('a move from Vault to OpenBao of a cluster whose shares are with people
     change(true);
     const address = before.load_balancer?.address ?? '';
     const client = await holders.asRoot();
-    const writes = new NumberedWrites(holders.access, address, 20, async () => client);
+    const writes = new NumberedWrites(holders.access, address, 0, async () => client);
     const came = await holders.untilOpen(() => holders.deploy());
     await writes.stop();
     annotate(`people came ${came} times, the longest write gap was ${Math.round(writes.longestGap)} ms`);

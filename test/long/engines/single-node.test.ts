@@ -28,7 +28,7 @@ describe.each([...soakOnly('vault@1.21.4'), 'vault@2.0.1'])('a single node of %s
     const before = await lab.status();
     const address = await access.balancer();
     await access.prepareMount(address);
-    const writes = new NumberedWrites(access, address);
+    const writes = new NumberedWrites(access, address, 20);
     const { text } = await lab.deploy(openbao).finally(() => writes.stop());
     annotate(`the longest write gap was ${Math.round(writes.longestGap)} ms`);
     expect(text).toContain(`remove ${before.leader}: ${before.leader} could not follow the new engine`);

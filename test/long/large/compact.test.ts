@@ -81,7 +81,7 @@ describe('quorate compact', () => {
       },
       COUNTED_MS,
     );
-    const writes = new NumberedWrites(access, balancer);
+    const writes = new NumberedWrites(access, balancer, 20);
     const voters = new VoterWatch(access);
     const { exitCode, stdout, text } = await compact('--json');
     await writes.stop();

@@ -6,13 +6,11 @@ import { expect } from 'vitest';
 import * as z from 'zod';
 import { bundle } from '../../../src/custody/index.js';
 import { CERTIFICATE_MOUNT } from '../../../src/schema/index.js';
-import { EVERYTHING } from '../everything.js';
 import { until } from '../until.js';
 import { type LabAccess, MOUNT } from './lab-access.js';
 
 const DEADLINE_MS = 10_000;
-/** In the long tier, busier clients would starve the suite beside them. */
-const PAUSE_MS = EVERYTHING ? 125 : 30;
+const PAUSE_MS = 30;
 /** For suites whose subject is something else: they should not wait for a processor. */
 const CALM_MS = 200;
 

@@ -22,8 +22,8 @@ export class NumberedWrites {
   constructor(
     access: LabAccess,
     address: string,
-    /** Milliseconds between two writes. @default 20 */
-    private readonly pauseMs = 20,
+    /** Milliseconds between two writes. @default 0 */
+    private readonly pauseMs = 0,
     client: (() => Promise<EngineClient>) | null = null,
   ) {
     this.counting = client === null ? CountingClient.start(access, address) : null;

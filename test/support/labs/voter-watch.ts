@@ -12,8 +12,7 @@ export interface Sighting {
   readonly health: Readonly<Record<string, Heard>>;
 }
 
-/** A stopped voter stays a member for seconds. More observations would starve the deploy that they observe. */
-const INTERVAL_MS = 200;
+const INTERVAL_MS = 50;
 /** Active, standby, and a standby that has yet to hear who leads now: all three are alive and vote. */
 const ALIVE = [200, 429, 474];
 /** Health code of an engine that was removed from the Raft configuration. */

@@ -4,7 +4,6 @@ import { POLICIES, type RetryPolicy } from '../../../src/rollout-report/canary/c
 import type { Sample } from '../../../src/rollout-report/canary/sample.js';
 import { Canary } from '../../../src/rollout-report/index.js';
 import { CERTIFICATE_MOUNT } from '../../../src/schema/index.js';
-import { EVERYTHING } from '../everything.js';
 import { type LabAccess, MOUNT } from './lab-access.js';
 import { valueProbe } from './value-probe.js';
 
@@ -15,9 +14,6 @@ export const WRITERS = {
   none: { policy: POLICIES.none, connection: 'fresh' },
 } as const satisfies Readonly<Record<string, { policy: RetryPolicy; connection: 'fresh' | 'kept' }>>;
 export type Writer = keyof typeof WRITERS;
-
-/** Between the requests of one client. The long tier runs two rollouts side by side, which busier clients would starve. */
-const INTERVAL_MS = EVERYTHING ? 125 : 50;
 
 /** Starts all writers. The returned function stops them, reads all values back and returns what each writer saw. */
 export async function startWriters(
@@ -38,8 +34,7 @@ export async function startWriters(
   await first.close();
   const start = (writer: Writer) => {
     const connect = (to: string) => open(to, client_token);
-    const probe = valueProbe(MOUNT, writer);
-    const canary = new Canary({ address, connect, probe, intervalMs: INTERVAL_MS, ...WRITERS[writer] });
+    const canary = new Canary({ address, connect, probe: valueProbe(MOUNT, writer), ...WRITERS[writer] });
     canary.start();
     return canary;
   };
